@@ -38,8 +38,8 @@ struct status *restore_slices(struct fiber *f, struct restore *x,
 /* The same for the plan's tables from `first` to before `end`. */
 struct status *restore_table_range(struct fiber *f, struct restore *x, struct job_run *run,
                                    size_t first, size_t end) STATUS_MUST_CHECK;
-/* An estimate of what a table of the plan takes with its indexes, before compression. */
-uint64_t restore_table_bytes(const struct chain *c, const struct restore *x, size_t table);
+/* An estimate of what so many rows and bytes of t take with its indexes, before compression. */
+uint64_t restore_table_bytes(const Sherd__V1__TableDesc *t, uint64_t rows, uint64_t bytes);
 /* Writes the task's slice for some seconds. If that is not all, (*out)->left starts at the last key
  * that is done. */
 struct status *restore_rows(struct fiber *f, const struct restore *x,

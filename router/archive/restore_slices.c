@@ -209,8 +209,13 @@ static double indexed_share(const Sherd__V1__TableDesc *t)
     return stored > 0 ? (double)indexed / stored : 0;
 }
 
+uint64_t restore_table_bytes(const Sherd__V1__TableDesc *t, uint64_t rows, uint64_t bytes)
+{
+    return bytes + (uint64_t)((double)bytes * indexed_share(t)) + rows * (t->n_indexes - 1) * ENTRY_BYTES;
+}
+
 /* A backup does not tell whether its rows are new or replace earlier ones, so all count. */
-uint64_t restore_table_bytes(const struct chain *c, const struct restore *x, size_t table)
+static uint64_t plain_bytes_of(const struct chain *c, const struct restore *x, size_t table)
 {
     const Sherd__V1__TableDesc *t = restore_fresh_table(x, table); /* The old form has no indexes. */
     const Sherd__V1__ArchiveSpace *space;
@@ -224,7 +229,7 @@ uint64_t restore_table_bytes(const struct chain *c, const struct restore *x, siz
             }
         }
     }
-    return bytes + (uint64_t)((double)bytes * indexed_share(t)) + versions * (t->n_indexes - 1) * ENTRY_BYTES;
+    return restore_table_bytes(t, versions, bytes);
 }
 
 struct status *restore_check_room(struct fiber *f, struct session *s, uint64_t job,
@@ -235,7 +240,7 @@ struct status *restore_check_room(struct fiber *f, struct session *s, uint64_t j
     uint64_t bytes = 0;
     TRY(restore_read_plan(&d, job, &x));
     for (size_t i = 0; x.plan != NULL && i < x.plan->n_tables; i++) {
-        bytes += restore_table_bytes(chain, &x, i);
+        bytes += plain_bytes_of(chain, &x, i);
     }
     if (bytes == 0) {
         return NULL;

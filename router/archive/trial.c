@@ -156,8 +156,9 @@ struct status *trial_run(struct fiber *f, struct job_run *run)
     TRY(st);
     job_notice(run->active,
                status_sql(INVALID, "00000",
-                          "tables: %zu, rows: %" PRIu64 ", turns: %u; a restore takes about %.1f s",
-                          totals.tables, totals.rows, totals.turns, (double)restore_ms / 1000));
+                          "tables: %zu, rows: %" PRIu64
+                          ", turns: %u; a restore takes about %" PRIu64 " s",
+                          totals.tables, totals.rows, totals.turns, 1 + (restore_ms / 1000)));
     run->moment = chain.moment;
     job->is_cancelled = true; /* All that is left is to clean up. */
     do {

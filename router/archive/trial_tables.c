@@ -24,7 +24,7 @@ enum {
 
 /* It does not depend on the order of the rows, which new ids can change. */
 struct checksum {
-    uint64_t rows, sum;
+    uint64_t rows, bytes, sum;
 };
 
 struct trial {
@@ -103,6 +103,7 @@ static struct status *sum_rows(struct fiber *f, const struct trial *x,
         buf_clear(&encoded);
         row_encode(&encoded, to, n, row);
         out->sum += XXH3_64bits(encoded.data, encoded.len);
+        out->bytes += v->key.len + encoded.len;
         bytes += v->key.len + v->row.len;
         if (bytes >= PACE_BYTES) {
             TRY(pace_after_export(f, source.router, bytes, x->run->job->rate_mb));
@@ -227,7 +228,8 @@ static struct status *take_turn(struct fiber *f, struct trial *x, size_t first, 
 /* The other half of the room is left to the clients. */
 static double room_needed(const struct trial *x, size_t table)
 {
-    return 2 * (double)restore_table_bytes(x->chain, &x->restore, table);
+    const Sherd__V1__TableDesc *t = restore_fresh_table(&x->restore, table);
+    return 2 * (double)restore_table_bytes(t, x->originals[table].rows, x->originals[table].bytes);
 }
 
 /* *out_end is `first` if not even that table fits. */

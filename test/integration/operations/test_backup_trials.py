@@ -145,14 +145,14 @@ def tables_in_turn(stack):
     s = site_with(stack, store, {"storage.data_dir": disk.path})
     s.sql("CREATE TABLE t0 (k int PRIMARY KEY, v text); INSERT INTO t0 SELECT generate_series(1, 200)")
     for n in range(1, 9):
-        s.sql(f"CREATE TABLE t{n} (k int PRIMARY KEY REFERENCES t{n - 1}, v text); INSERT INTO t{n} SELECT k, repeat('x', 100000) FROM t0")
+        s.sql(f"CREATE TABLE t{n} (k int PRIMARY KEY REFERENCES t{n - 1}, v text); INSERT INTO t{n} SELECT k, repeat('x', 20000) FROM t0")
+        s.sql(f"CREATE INDEX ON t{n} (v) WHERE k < 0;" * 5)  # The estimate counts each as large as the table.
     s.sql(f"CREATE ARCHIVE a TO 'file://{store}/a'")
     said = trial(s)
     expect(int(re.search(r"tables: 9, rows: 1800, turns: (\d+)", said)[1]) > 1, said)
-    for n in range(10):
-        s.sql(f"UPDATE t0 SET v = repeat('x', 1000000) WHERE k % 10 = {n}")
+    s.sql("CREATE INDEX ON t1 (v) WHERE k < 0;" * 40)
     s.sql("BACKUP a")
-    expect_text(trial(s, code=1), "public.t0", "MB of free space", "8 of 9 tables")
+    expect_text(trial(s, code=1), "public.t1", "MB of free space", "8 of 9 tables")
     return None
 
 

@@ -87,6 +87,7 @@ def archive_and_backup(s, db):
     is_reported(s, 'archive "prod" holds back garbage collection', "paused")
     expect(held_back(s, "archive") >= 1, "the metric")
     query(db, "DROP ARCHIVE prod")
+    query(db, "BACKUP NOT NEEDED")
     all_clear(s)
 
 

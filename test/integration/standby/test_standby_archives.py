@@ -4,6 +4,7 @@
 usage: test_standby_archives.py [--long] [CASE...]
 """
 import argparse
+import json
 import sys
 
 from server import await_that, expect, expect_text
@@ -52,6 +53,8 @@ def drill(stack):
     same(restored(a), [0, 1])
     same(restored(a, f"AT {moment}"), [0])
     trial(a)
+    shown, = json.loads(a.sherd("backup", "status", "--json").stdout)["archives"]
+    expect(shown["gap_end"] and shown["trial_at"], shown)
     b.becomes(state="following")
     for s in a, b:
         s.sherd("status", "--check")
