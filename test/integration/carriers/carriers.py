@@ -269,7 +269,9 @@ def archive(w, db):
     db.sql(f"CREATE ARCHIVE a TO {w.url()}")
     seen = look(db.run("create"))
     moment = db.sql("SELECT sherd_snapshot()")[0][0]
-    drop(db.run("change"))
+    db.run("change").site.sql("BACKUP a")
+    db.site.sql("VERIFY ARCHIVE a RESTORE")
+    drop(db)
     db.site.sql("BACKUP a")
     db.site.sql("VERIFY ARCHIVE a")
     copy = restore(w, db, db.site, f"a AT '{moment}' WITH (pause_jobs = false)")
