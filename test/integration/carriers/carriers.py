@@ -170,7 +170,7 @@ INTENDED = [
     (r".database access:", TEMPLATES),
     (r"\+database access: .*sherd.pause_jobs", BRANCHES),
     # RESTORE DATABASE creates the roles that it needs, without their attributes.
-    (r".role:", {restore_elsewhere}),
+    (r".role( setting)?:", {restore_elsewhere}),
     # After a possible loss of commits, sequences skip the values that may have been drawn.
     (r".proof of sequences: SELECT last_value", {standby}),
     # pg_dump has no statement for a pin. The others it omits from PostgreSQL too.
@@ -360,8 +360,8 @@ def migration(w, db):
     m = Migration(pg, types.SimpleNamespace(nodes=1, sql_port=lambda _: site.ports[0]), db.name)
     for verb in "start", "cutover", "finish":
         m.run(verb)
-    # The source's defaults become settings of the database, which is no template. PostgreSQL copies the default of a domain's base.
-    differences = [*intended(dump), r"\+database access:", r".database: \(90, \w+, 'database'", r".dump: CREATE DOMAIN public.best"]
+    # All settings become those of the database, which is no template. PostgreSQL copies the default of a domain's base.
+    differences = [*intended(dump), r"\+database access:|-role setting:", r".database: \(90, \w+, 'database'", r".dump: CREATE DOMAIN public.best"]
     expect_same(seen, look(Database(site, db.name, db.features)), "the migration has changed", differences)
 
 

@@ -103,9 +103,9 @@ QUERIES = {
     "database access": f"""SELECT 'grants', {acl('datacl', 'd', 'datdba')}::text FROM pg_database WHERE datname = current_database()
         UNION ALL SELECT setrole::regrole::text, unnest(setconfig) FROM pg_db_role_setting JOIN pg_database d ON d.oid = setdatabase
         WHERE datname = current_database()""",
+    "role setting": "SELECT setrole::regrole, setconfig FROM pg_db_role_setting WHERE setrole <> 0 AND setdatabase = 0",
     "role": """SELECT to_jsonb(r) - 'oid', shobj_description(oid, 'pg_authid'),
-        ARRAY(SELECT roleid::regrole || ' ' || admin_option FROM pg_auth_members WHERE member = r.oid ORDER BY 1),
-        (SELECT setconfig FROM pg_db_role_setting WHERE (setrole, setdatabase) = (r.oid, 0))
+        ARRAY(SELECT roleid::regrole || ' ' || admin_option FROM pg_auth_members WHERE member = r.oid ORDER BY 1)
         FROM pg_authid r WHERE rolname IN ('keeper', 'guest', 'auditor')""",
 }
 

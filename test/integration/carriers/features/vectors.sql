@@ -1,6 +1,7 @@
 -- no migration
 CREATE EXTENSION vector;
-CREATE TABLE embedded (id int PRIMARY KEY, v vector(2));
+-- Training in the background would change a copy while it is compared.
+CREATE TABLE embedded (id int PRIMARY KEY, v vector(2)) WITH (autovacuum_enabled = off);
 INSERT INTO embedded SELECT i, ARRAY[i, i % 7] FROM generate_series(1, 1000) i;
 CREATE INDEX ON embedded USING hnsw (v vector_l2_ops);
 CREATE INDEX ON embedded USING ivfflat ((v::halfvec(2)) halfvec_l2_ops) WITH (lists = 2);
