@@ -240,6 +240,16 @@ def only_committed_temporary_tables_are_missed(cluster):
             assert (told.error and told.error[0]) == error, (setup, told)
 
 
+def a_drained_node_is_left_unless_state_would_be_lost(cluster):
+    with connect(cluster, 2) as free, connect(cluster, 2) as locking:
+        free.rows("SET app.x = 'kept'")
+        locking.rows("SELECT pg_advisory_lock(7)")
+        cluster.cli("node", "drain", "2", "-p", str(cluster.sql_port(1) + 1))
+        await_that(lambda: free.value("SHOW app.x") == "kept" and free.endpoint() != address(cluster, 2), "it moves", 60)
+        assert locking.value("SELECT pg_advisory_unlock(7)") == "t"
+        cluster.cli("node", "keep", "2", "-p", str(cluster.sql_port(1) + 1))
+
+
 def a_live_session_does_not_expire(cluster):
     with connect(cluster) as db:
         db.rows("BEGIN; SELECT pg_advisory_lock(9)")
@@ -267,7 +277,8 @@ def main():
     cases = [the_manual_runs, urls, quoting, results_that_are_left, batches, calls_that_do_not_block, a_pool_resets_its_sessions,
              preparing_begins_no_transaction, every_setting_is_restored,
              threads_share_a_pool, forks, a_role_that_cannot_be_restored, *[a_live_session_does_not_expire] * ("--long" in sys.argv),
-             only_committed_temporary_tables_are_missed, a_listener_fails_over_to_a_discovered_node]
+             only_committed_temporary_tables_are_missed, a_drained_node_is_left_unless_state_would_be_lost,
+             a_listener_fails_over_to_a_discovered_node]
     names = [word for word in sys.argv[1:] if word != "--long"]
     with Cluster() as cluster:
         return run_cases([(case.__name__, partial(case, cluster)) for case in cases if not names or case.__name__ in names])
