@@ -31,9 +31,10 @@ struct rules {
     struct arena *arena; /* holds this struct too */
     uint64_t generation, version;
     uint64_t revision; /* at which they were read */
-    bool exist;
+    bool exist;      /* The cluster version has rules. */
+    bool has_stated; /* Some descriptor or setting may state one. */
     struct placement_rule oracle;
-    struct table_facts *tables; /* by id; none unless rules exist */
+    struct table_facts *tables; /* by id; none without has_stated */
     size_t table_count;
     struct rule_run *runs; /* by id; the first is that of the keys before all tables */
     size_t run_count;
@@ -49,9 +50,8 @@ void rules_destroy(struct rules *r)
 /* ---- reading the catalog ---- */
 
 /* Most clusters have no rule, and decode no descriptor. */
-static bool lacks_rule(void *ctx, struct omap_entry *e)
+static bool lacks_rule(const struct omap_entry *e)
 {
-    (void)ctx;
     struct slice bytes = omap_entry_value(e);
     return memmem(bytes.data, bytes.len, "replicas=", strlen("replicas=")) == NULL &&
            memmem(bytes.data, bytes.len, "regions=", strlen("regions=")) == NULL &&
@@ -64,15 +64,22 @@ static void settings_prefix(struct buf *out)
     buf_put_u64(out, 0); /* for all roles */
 }
 
+static bool find_rule(void *is_found, struct omap_entry *e)
+{
+    *(bool *)is_found |= !lacks_rule(e);
+    return !*(bool *)is_found;
+}
+
 static bool may_have_rules(const struct omap *map)
 {
     SCOPED_BUF(prefix);
+    bool is_found = false;
     settings_prefix(&prefix);
-    return upgrade_version(map) >= version_of(FEATURE_PLACEMENT_RULES) &&
-           (!omap_scan_prefix(map, buf_slice(&prefix), lacks_rule, NULL) ||
-            !omap_scan_prefix(map, slice_str(META_PREFIX_TABLE), lacks_rule, NULL) ||
-            !omap_scan_prefix(map, slice_str(META_PREFIX_DROPPED), lacks_rule, NULL) ||
-            !omap_scan_prefix(map, slice_str(META_PREFIX_WIPE), lacks_rule, NULL));
+    omap_scan_prefix(map, buf_slice(&prefix), find_rule, &is_found);
+    omap_scan_prefix(map, slice_str(META_PREFIX_TABLE), find_rule, &is_found);
+    omap_scan_prefix(map, slice_str(META_PREFIX_DROPPED), find_rule, &is_found);
+    omap_scan_prefix(map, slice_str(META_PREFIX_WIPE), find_rule, &is_found);
+    return is_found;
 }
 
 /* database_id 0: those of the cluster. */
@@ -155,7 +162,7 @@ static bool read_dropped(void *ctx, struct omap_entry *e)
     struct dropped_reading *x = ctx;
     SCOPED_ARENA(a);
     Sherd__V1__SchemaChange *change = NULL;
-    if (lacks_rule(NULL, e) || status_consume(pb_unpack(&sherd__v1__schema_change__descriptor, a,
+    if (lacks_rule(e) || status_consume(pb_unpack(&sherd__v1__schema_change__descriptor, a,
                                                         omap_entry_value(e), (void **)&change))) {
         return true;
     }
@@ -280,12 +287,12 @@ static void fit_rules(struct rules *r, const struct omap *map)
 /* Looks only at the changes, so that a schema change does not cost a pass over all tables. */
 static bool still_lacks_rules(const struct meta_fsm *fsm, const struct rules *old)
 {
-    if (old == NULL || old->exist || old->revision < fsm->ring_floor) {
+    if (old == NULL || old->has_stated || old->revision < fsm->ring_floor) {
         return false;
     }
     for (size_t i = meta_ring_find(fsm, old->revision); i < fsm->ring_count; i++) {
         struct omap_entry *e = meta_ring_at(fsm, i)->entry;
-        if (!lacks_rule(NULL, e) || meta_key_has(omap_entry_key(e), META_KEY_VERSION)) {
+        if (!lacks_rule(e) || meta_key_has(omap_entry_key(e), META_KEY_VERSION)) {
             return false;
         }
     }
@@ -297,10 +304,11 @@ static struct rules *rules_read(const struct omap *map, const struct rules *old,
     struct arena *a = arena_create(0);
     struct rules *r = ARENA_NEW(a, struct rules);
     r->arena = a;
-    r->exist = !has_none && may_have_rules(map);
+    r->exist = upgrade_version(map) >= version_of(FEATURE_PLACEMENT_RULES);
+    r->has_stated = r->exist && !has_none && may_have_rules(map);
     r->tables = ARENA_NEW(a, struct table_facts);
     const Sherd__V1__AccessDesc *of_cluster = NULL;
-    if (r->exist) {
+    if (r->has_stated) {
         read_tables(r, map, old);
         of_cluster = settings_of(map, 0, a);
     }
