@@ -33,7 +33,9 @@ static bool see_restore(void *ctx, struct slice key, struct slice value, uint64_
     (void)key;
     (void)revision;
     struct reserved_ids *ids = ctx;
-    enum { FIELD_IDS = 3 }; /* Only this field of the RestorePlan is read, since the rest may be huge. */
+    enum {
+        FIELD_IDS = 3
+    }; /* Only this field of the RestorePlan is read, since the rest may be huge. */
     struct reader plan;
     struct reader pairs;
     struct slice bytes;

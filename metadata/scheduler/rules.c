@@ -31,8 +31,8 @@ struct rules {
     struct arena *arena; /* holds this struct too */
     uint64_t generation, version;
     uint64_t revision; /* at which they were read */
-    bool exist;      /* The cluster version has rules. */
-    bool has_stated; /* Some descriptor or setting may state one. */
+    bool exist;        /* The cluster version has rules. */
+    bool has_stated;   /* Some descriptor or setting may state one. */
     struct placement_rule oracle;
     struct table_facts *tables; /* by id; none without has_stated */
     size_t table_count;
@@ -163,7 +163,7 @@ static bool read_dropped(void *ctx, struct omap_entry *e)
     SCOPED_ARENA(a);
     Sherd__V1__SchemaChange *change = NULL;
     if (lacks_rule(e) || status_consume(pb_unpack(&sherd__v1__schema_change__descriptor, a,
-                                                        omap_entry_value(e), (void **)&change))) {
+                                                  omap_entry_value(e), (void **)&change))) {
         return true;
     }
     for (size_t i = 0; i < change->n_wipe_committed; i++) {
