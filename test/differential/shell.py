@@ -83,8 +83,9 @@ class Comparison:
         is_cautious = "ON_ERROR_STOP" not in str(script.options)
         if NAMED_STOP.search(ours.errors) or (is_cautious and CAUTIOUS_STOP.search(ours.errors)):
             return "stopped" if ours.status in (1, 3) and theirs.output.startswith(ours.output) else "stop", ours, theirs
-        if re.search(rb"inner.sql:\d+: .connect failed", ours.errors) and ["-f", "sub/inner.sql"] in script.options:
-            # psql begins the next file without a connection.
+        # psql goes on without a connection into the next file, and past an \encoding.
+        has_next_file = ["-f", "sub/inner.sql"] in script.options and re.search(rb"inner.sql:\d+: .connect failed", ours.errors)
+        if has_next_file or (b"was lost" in ours.errors and b"invalid encoding name" in theirs.errors):
             return "stopped" if ours.status in (2, 3) and theirs.output.startswith(ours.output) else "stop", ours, theirs
         if is_cautious and theirs.status == 0 and b"error:" in theirs.errors.lower():
             may_have_set_it = "ON_ERROR_STOP" in str(script)

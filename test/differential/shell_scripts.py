@@ -21,10 +21,11 @@ TRANSACTIONS = [
     "BEGIN", "BEGIN", "COMMIT", "commit", "ROLLBACK", "SAVEPOINT s", "ROLLBACK TO s", "RELEASE s", "END", "COMMIT AND CHAIN",
     "/* c */ start transaction", "DISCARD ALL", "DROP /**/ DATABASE IF EXISTS nowhere", "DROP INDEX CONCURRENTLY IF EXISTS nothing",
 ]
+# No empty statement comes first: directly after a COPY, psql 18.6 can take it for another COPY and skip the rest.
 STATEMENTS = [
-    "SELECT 1 / 0", "SELEC", "SELECT 1 / (300 - g) FROM generate_series(1, 300) g", "SELECT v FROM t ORDER BY v", "SELECT", "",
+    "SELECT 1 / 0", "SELEC", "SELECT 1 / (300 - g) FROM generate_series(1, 300) g", "SELECT v FROM t ORDER BY v", "SELECT", "SELECT 0;",
     "DELETE FROM t WHERE v < 'b'", "UPDATE t SET v = v || '+'", "SET search_path = scratch", "SET ROLE ann", "RESET ALL",
-    "DO $$BEGIN RAISE NOTICE 'n'; END$$", "COPY (SELECT v FROM t ORDER BY v) TO STDOUT", "SHOW search_path", "/* only */",
+    "DO $$BEGIN RAISE NOTICE 'n'; END$$", "COPY (SELECT v FROM t ORDER BY v) TO STDOUT", "SHOW search_path", "SELECT 0; /* only */",
     "INSERT INTO late VALUES (1), (1)", "SELECT 1 AS begin, 2 AS atomic", "SELECT (1; 2)", "SELECT 1)",
     "CREATE FUNCTION nowhere.f() RETURNS int BEGIN ATOMIC SELECT CASE WHEN true THEN 1 END; DELETE FROM t; END",
 ]
