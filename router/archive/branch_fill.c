@@ -3,7 +3,7 @@
  * one batch can hold the rows of many tables, and one fence ends it.
  */
 #include "branch.h"
-#include "branch_spans.h"
+#include "ddl/copy/branch_spans.h"
 #include "refill.h"
 #include "restore.h"
 

@@ -1,6 +1,6 @@
 /* See branch.h. */
 #include "branch.h"
-#include "branch_spans.h"
+#include "ddl/copy/branch_spans.h"
 
 #include "base/buggify.h"
 

@@ -4,7 +4,7 @@
  * were too large when the parent was made, so they are taken as they are.
  */
 #include "branch.h"
-#include "branch_spans.h"
+#include "ddl/copy/branch_spans.h"
 #include "restore_schedules.h"
 
 #include "base/buggify.h"

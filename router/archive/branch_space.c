@@ -1,7 +1,8 @@
 /* See branch_space.h. */
 #include "branch_space.h"
 
-#include "branch_spans.h"
+#include "ddl/copy/branch_spans.h"
+#include "jobs.h"
 
 #include "metadata/bases.h"
 #include "schema/branches.h"

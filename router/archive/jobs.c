@@ -166,17 +166,6 @@ struct status *job_await_borders(struct fiber *f, struct router *r)
     return NULL;
 }
 
-void run_lanes(struct fiber *f, size_t n, void (*fn)(struct fiber *f, void *arg), void *arg)
-{
-    struct fan fan;
-    fan_init(&fan);
-    for (size_t i = 1; i < n; i++) {
-        fan_spawn(f, &fan, FIBER_STACK_LARGE, fn, arg);
-    }
-    fn(f, arg);
-    fan_wait(f, &fan);
-}
-
 /* ---- life ---- */
 
 static const char *subject(const struct job_run *run)

@@ -91,8 +91,6 @@ void job_tell_discarded(struct router *r, Sherd__V1__ArchiveJob *job);
 bool job_retries(struct fiber *f, struct job_run *run, struct status **io);
 /* Splits are cheap before the rows come: waits for those that are asked for, while they get on. */
 struct status *job_await_borders(struct fiber *f, struct router *r) STATUS_MUST_CHECK;
-/* Runs fn on n fibers, this one among them, until all have ended. */
-void run_lanes(struct fiber *f, size_t n, void (*fn)(struct fiber *f, void *arg), void *arg);
 
 /* ---- backup.c, task.c ---- */
 

@@ -1,7 +1,7 @@
 /* The job of a move (move.h): rounds, the switch, and the way back. */
 #include "move.h"
 
-#include "branch_spans.h"
+#include "ddl/copy/branch_spans.h"
 #include "ddl/table/alter.h"
 #include "ddl/table/reshard.h"
 #include "schema/branches.h"

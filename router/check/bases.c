@@ -1,7 +1,7 @@
 /* Compares the bases that the shards of a branch have with those that the metadata names. */
 #include "checker.h"
 
-#include "archive/branch_spans.h"
+#include "ddl/copy/branch_spans.h"
 
 struct status *check_table_bases(struct checker *c, const Sherd__V1__TableDesc *t)
 {

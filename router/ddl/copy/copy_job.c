@@ -61,6 +61,17 @@ struct status *job_await_end(struct ddl *d, uint64_t id)
     return status_new(CONFLICT, "another job came first");
 }
 
+void run_lanes(struct fiber *f, size_t n, void (*fn)(struct fiber *f, void *arg), void *arg)
+{
+    struct fan fan;
+    fan_init(&fan);
+    for (size_t i = 1; i < n; i++) {
+        fan_spawn(f, &fan, FIBER_STACK_LARGE, fn, arg);
+    }
+    fn(f, arg);
+    fan_wait(f, &fan);
+}
+
 void keep_first(struct status **io, struct status *st)
 {
     if (*io == NULL) {

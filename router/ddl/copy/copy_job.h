@@ -25,6 +25,8 @@ struct status *job_create(struct ddl *d, Sherd__V1__ArchiveJob *record,
 struct status *job_left_running(uint64_t id, struct status *cause) STATUS_MUST_CHECK;
 /* Returns CONFLICT once the job is gone, so that the statement starts over. */
 struct status *job_await_end(struct ddl *d, uint64_t id) STATUS_MUST_CHECK;
+/* Runs fn on n fibers, this one among them, until all have ended. */
+void run_lanes(struct fiber *f, size_t n, void (*fn)(struct fiber *f, void *arg), void *arg);
 /* Takes st, and keeps it unless there is an earlier error. */
 void keep_first(struct status **io, struct status *st);
 

@@ -1,8 +1,8 @@
 /* Calls about the keys of many indexes: one for each shard, however many tables it has. */
-#ifndef ROUTER_ARCHIVE_BRANCH_SPANS_H
-#define ROUTER_ARCHIVE_BRANCH_SPANS_H
+#ifndef ROUTER_DDL_COPY_BRANCH_SPANS_H
+#define ROUTER_DDL_COPY_BRANCH_SPANS_H
 
-#include "jobs.h"
+#include "copy_job.h"
 
 #include "sherd/v1/branch.pb-c.h"
 
