@@ -105,7 +105,8 @@ def faults_are_found(stack):
 
 def crash(stack):
     """A trial is hidden while it runs, and leaves nothing after a crash or when its archive is dropped."""
-    s, _ = archived(stack, "CREATE TABLE t AS SELECT 'a needle' v; CREATE TABLE big AS SELECT repeat('x', 10000) FROM generate_series(1, 300)")
+    s, _ = archived(stack, "CREATE TABLE t AS SELECT 'a needle' v;"
+                           "CREATE TABLE big AS SELECT repeat('x', 10000) FROM generate_series(1, 300)")
     catalog = "SELECT (SELECT count(*) FROM pg_database), count(*) FROM pg_class"
     before = s.sql(catalog)
     s.sql("ALTER ARCHIVE a SET (trial = '1d', rate_mb = 1)")

@@ -23,7 +23,8 @@ def archived_pair(stack, standby_store=None):
 
 def backs_up(s):
     """A full backup comes by itself."""
-    holds(s, "SELECT 1 FROM sherd_archives a, sherd_standby WHERE archive = 'a' AND a.state = 'ok' AND window_end > kept AND job_id IS NULL")
+    holds(s, "SELECT 1 FROM sherd_archives a, sherd_standby "
+             "WHERE archive = 'a' AND a.state = 'ok' AND window_end > kept AND job_id IS NULL")
 
 
 def restored(s, at=""):
