@@ -74,7 +74,7 @@ class Rendered:
         self.dir = tempfile.mkdtemp(prefix="sherd-test-")
         whole = {f"db{i}": {"sherd_node": i, "ansible_host": f"10.0.0.{10 + i}", "sherd_joins": i == 4} for i in range(1, 5)}
         whole["db1"].update(sherd_settings={"storage": {"cache_mb": 64, "gc_ttl": "2h"}, "raft": {"election_ms": 1000},
-                                            "sql": {"connections_max": 10}},
+                                            "sql": {"connections_max": 10, "socket_dir": False}},
                             sherd_logger={"level": "warn", "components": {"raft": "debug"}},
                             sherd_locality="region=eu,zone=a",
                             renders=["sherd.yaml", "logger.yaml", "firewall.nft", "nftables.service", "sherd.service"])
@@ -128,7 +128,7 @@ def configurations_are_taken():
     for host in ("db1", "db2", "db3", "db4", "mixed_host"):
         expect(r.check_config(host) == (0, ""), str(r.check_config(host)))
     expect_text(r.read("db1/sherd.yaml"), "cache_mb: 64", "gc_ttl: 2h", "connections_max: 10", "auth: scram", "data_dir:",
-                "locality: region=eu,zone=a")
+                "locality: region=eu,zone=a", "socket_dir: 'off'")
     founders = re.findall(r"host: (10\.0\.0\.\d+)\n +grpc_port", r.read("db2/sherd.yaml"))
     expect(founders == ["10.0.0.11", "10.0.0.12", "10.0.0.13"], str(founders))
     expect_text(r.read("db4/sherd.yaml"), "join: 10.0.0.11:7433")
@@ -256,11 +256,12 @@ def loaded_packages(folder):
 
 
 def packages_are_those_of_the_libraries():
+    import yaml
     with open("/etc/os-release") as f:
         if "VERSION_CODENAME=bookworm" not in f.read():
             return "the list has the names of Debian 12"
     with open(f"{ROLE}/vars/main.yaml") as f:
-        listed = set(re.findall(r"^  - (\S+)$", f.read(), re.M))
+        listed = set(yaml.safe_load(f)["sherd_packages"])
     release = os.path.join(ROOT, "build/release/bin")  # other builds name libraries that they do not need
     loaded = loaded_packages(release if os.path.exists(f"{release}/sherdd") else BIN)
     expect(listed <= loaded, f"in vain: {sorted(listed - loaded)}")
