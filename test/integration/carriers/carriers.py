@@ -233,7 +233,7 @@ def restore_tables(w, db):
 
 
 def restore_over(w, db):
-    """A restore refuses a database that has objects. It leaves nothing of one that it accepts."""
+    """A restore refuses a database that has objects. It leaves nothing of one that it accepts, except that its jobs stay paused."""
     db.site.sql(f"CREATE DATABASE {(name := w.name())} TEMPLATE template0 LOCALE 'C'")
     plain, target = Database(db.site, name, []), Database(db.site, detached_branch(w, db).name, [])
     plain.sql("CREATE TABLE plain AS SELECT 1 AS n")
@@ -241,13 +241,14 @@ def restore_over(w, db):
     if succeeds(db.site, f"RESTORE DATABASE {plain.name} AS {target.name} FROM {w.backup(plain)}"):
         expect_same([x for x in before if x.startswith("dump: CREATE")], [], "RESTORE has overwritten")
         before = look(plain)
-    expect_same(before, look(target), "RESTORE has left in its target")
+    expect_same(before, look(target), "RESTORE has left in its target", [r"\+database access: .*sherd.pause_jobs"])
 
 
 def verify_agrees(w, db):
     """VERIFY passes only what can be restored, also after the rows that the extensions rely on were deleted."""
     copy = template(w, db)
-    for name, in copy.sql("SELECT c.oid::regclass::text FROM pg_class c JOIN pg_depend ON objid = c.oid WHERE (deptype, relkind) = ('e', 'r')"):
+    for name, in copy.sql("SELECT c.oid::regclass::text FROM pg_class c JOIN pg_depend ON objid = c.oid "
+                          "WHERE (deptype, relkind) = ('e', 'r')"):
         copy.sql(f"DELETE FROM {name}")
     copy.sql(f"BACKUP DATABASE {copy.name} TO {(url := w.url())}")
     if succeeds(db.site, f"VERIFY ARCHIVE {url}"):
@@ -292,7 +293,8 @@ def template1(w, db):
 def expect_named(db, report):
     """The report has the name of each object that a dump creates, and each comment."""
     script = db.dump("--schema-only", "--no-subscriptions")
-    names = re.findall(r"^CREATE [A-Z ]+ (?:\S+\.)?([a-z]\w*)", script, re.M) + re.findall(r"^COMMENT ON (?!EXT).* IS '([\w ]+)';", script, re.M)
+    names = re.findall(r"^CREATE [A-Z ]+ (?:\S+\.)?([a-z]\w*)", script, re.M)
+    names += re.findall(r"^COMMENT ON (?!EXT).* IS '([\w ]+)';", script, re.M)
     missing = [name for name in names if not re.search(rf"\b{name}\b", report)]
     expect(not missing, f"the report lacks {missing}")
 
@@ -352,7 +354,8 @@ def rescue(w, db):
 def migration(w, db):
     """A dump loads into PostgreSQL, and `sherd migrate` brings it back."""
     db.features = [f for f in db.features if f.is_portable]
-    for name, in db.run("create").sql("SELECT oid::regclass::text FROM pg_class WHERE (relkind, relpersistence) = ('r', 'p') AND oid >= 16384"):
+    db.run("create")
+    for name, in db.sql("SELECT oid::regclass::text FROM pg_class WHERE (relkind, relpersistence) = ('r', 'p') AND oid >= 16384"):
         db.sql(f"ALTER TABLE {name} REPLICA IDENTITY FULL")
     seen = look(db)
     pg, site = w.enter_context(Postgres(SOURCE_SETTINGS)), w.site()
@@ -361,7 +364,8 @@ def migration(w, db):
     for verb in "start", "cutover", "finish":
         m.run(verb)
     # All settings become those of the database, which is no template. PostgreSQL copies the default of a domain's base.
-    differences = [*intended(dump), r"\+database access:|-role setting:", r".database: \(90, \w+, 'database'", r".dump: CREATE DOMAIN public.best"]
+    differences = [*intended(dump), r"\+database access:|-role setting:", r".database: \(90, \w+, 'database'",
+                   r".dump: CREATE DOMAIN public.best"]
     expect_same(seen, look(Database(site, db.name, db.features)), "the migration has changed", differences)
 
 

@@ -96,10 +96,12 @@ QUERIES = {
     "comment": "SELECT description, classoid::regclass FROM pg_description",
     "temporary": "SELECT relname FROM pg_class WHERE relpersistence = 't'",
     "pin": "SELECT query, outline, problem FROM sherd_pinned_plans",
-    "subscription": "SELECT subname, subenabled FROM pg_subscription JOIN pg_database d ON d.oid = subdbid WHERE datname = current_database()",
+    "subscription": "SELECT subname, subenabled FROM pg_subscription JOIN pg_database d ON d.oid = subdbid "
+                    "WHERE datname = current_database()",
     "slot": "SELECT plugin FROM pg_replication_slots WHERE database = current_database()",
     "locale": "SELECT datcollate, datctype, daticulocale FROM pg_database WHERE datname = current_database()",
-    "database": "SELECT datconnlimit, datistemplate, shobj_description(oid, 'pg_database') FROM pg_database WHERE datname = current_database()",
+    "database": "SELECT datconnlimit, datistemplate, shobj_description(oid, 'pg_database') FROM pg_database "
+                "WHERE datname = current_database()",
     "database access": f"""SELECT 'grants', {acl('datacl', 'd', 'datdba')}::text FROM pg_database WHERE datname = current_database()
         UNION ALL SELECT setrole::regrole::text, unnest(setconfig) FROM pg_db_role_setting JOIN pg_database d ON d.oid = setdatabase
         WHERE datname = current_database()""",

@@ -6,7 +6,8 @@ import re
 from contents import Feature
 
 # @ is the schema.
-TYPES = {"int": ["1", "-2", "3"], "text": ["a", "it''s", "Ü\\"], "numeric(5, 2)": ["1", "2.5", "NaN"], "float8": ["0.1", "-1e300", "Infinity"],
+TYPES = {"int": ["1", "-2", "3"], "text": ["a", "it''s", "Ü\\"], "numeric(5, 2)": ["1", "2.5", "NaN"],
+         "float8": ["0.1", "-1e300", "Infinity"],
          "timestamptz": ["2020-01-01", "0044-03-15 BC", "infinity"], "interval": ["1 day", "-1 mon 3s", "0"], "char(3)": ["a", "b c", ""],
          "bytea": ["\\x00", "a", ""], "jsonb": ["{}", "[1]", "null"], "bit(2)": ["01", "10", "11"], "int4range": ["[1,2)", "empty", "[5,)"],
          "@.e": ["a", "b", "c"], "@.e[]": ["{a}", "{b,c}", "{}"], "@.d": ["a", "b", "c"], "@.d[]": ["{a}", "{b}", "{c,NULL}"],
@@ -43,7 +44,7 @@ CHANGES = """ALTER <TABLE $t|TYPE @.e|TYPE @.p|TYPE @.r|DOMAIN @.d|SEQUENCE @.q|
     ALTER TABLE $t <RENAME $c TO $n|DROP $c CASCADE|ALTER $c TYPE text USING id|ALTER id TYPE bigint|ALTER $c SET NOT NULL>
     ALTER TABLE $t DETACH PARTITION $t_0 <|CONCURRENTLY>
     CREATE SCHEMA $n; ALTER <TABLE $t|TYPE @.e|FUNCTION @.f|SEQUENCE @.q> SET SCHEMA $n
-    ALTER TYPE <@.e RENAME VALUE 'a' TO 'z'|@.e ADD VALUE 'aa' AFTER 'a'|@.p ADD ATTRIBUTE more int CASCADE|@.p RENAME ATTRIBUTE n TO m CASCADE>
+    ALTER TYPE <@.e RENAME VALUE 'a' TO 'z'|@.e ADD VALUE 'x' AFTER 'a'|@.p ADD ATTRIBUTE o int CASCADE|@.p RENAME ATTRIBUTE n TO m CASCADE>
     DROP <TABLE $t|DOMAIN @.d|TYPE @.r> CASCADE
     <TRUNCATE $t CASCADE|DELETE FROM $t WHERE id = 2|REINDEX TABLE $t|ANALYZE $t>""".split("\n    ")
 
@@ -60,7 +61,8 @@ def table(rng, name, columns):
         yield from (f"CREATE TABLE {name}_{n} PARTITION OF {name} {bound}" for n, bound in enumerate(bounds[strategy]))
     else:
         yield f"CREATE TABLE {name} (id int <|PRIMARY KEY|PRIMARY KEY>, {definitions})"
-    yield f"INSERT INTO {name} VALUES " + ", ".join(f"({n}" + "".join(f", '{TYPES[y][n]}'" for y in columns.values()) + ")" for n in range(3))
+    rows = [", ".join(f"'{TYPES[y][n]}'" for y in columns.values()) for n in range(3)]
+    yield f"INSERT INTO {name} VALUES " + ", ".join(f"({n}, {row})" for n, row in enumerate(rows))
 
 
 def generate(seed):
@@ -76,6 +78,7 @@ def generate(seed):
         text = re.sub(r"<(.*?)>", lambda m: rng.choice(m[1].split("|")), text)
         return re.sub(r"\$([a-z])", lambda m: words[m[1]], text).replace("@", f"g{seed}")
 
-    create = [*BEGINNING, *(sql for item in tables.items() for sql in table(rng, *item)), *rng.choices(ADDITIONS, k=7), *rng.choices(CHANGES, k=3)]
+    create = [*BEGINNING, *(sql for item in tables.items() for sql in table(rng, *item)),
+              *rng.choices(ADDITIONS, k=7), *rng.choices(CHANGES, k=3)]
     proof = ["SELECT id FROM $t WHERE $c = $v", "INSERT INTO $t (id, $c) VALUES (<1|7>, $v) RETURNING a::text, b::text"]
     return Feature(f"seed {seed}", [fill(*x) for x in enumerate(create)], [fill(0, sql) for sql in proof], is_random=True)

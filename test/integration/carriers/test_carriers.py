@@ -11,7 +11,8 @@ from generated import generate
 from server import run_cases
 
 SCHEMAS_PER_DATABASE = 20
-QUICK = ["coverage", "following_standby", "diff_report", "drop_database", "diff_script", "restore_tables", "branch", "restore_elsewhere", "dump"]
+QUICK = ["coverage", "following_standby", "diff_report", "drop_database", "diff_script", "restore_tables", "branch",
+         "restore_elsewhere", "dump"]
 
 
 def pass_through(features, carriers, label=""):
