@@ -49,10 +49,15 @@ static bool convert(const struct shell *sh, struct arena *a, bool is_to_utf8, st
     if ((intptr_t)converter == -1) {
         return false;
     }
-    size_t left = io->len, room = 3 * left; /* No character grows by more. */
+    /* iconv would join the letters of these two with their accents, which PostgreSQL does not. */
+    size_t step = is_to_utf8 && strstr("CP1255 CP1258", name) != NULL ? 1 : io->len;
+    size_t room = 3 * io->len; /* No character grows by more. */
     char *from = (char *)io->data, *start = arena_alloc(a, room + 1), *to = start;
-    bool is_whole = iconv(converter, &from, &left, &to, &room) != (size_t)-1 &&
-                    iconv(converter, NULL, NULL, &to, &room) != (size_t)-1;
+    bool is_whole = true;
+    for (size_t done = 0; is_whole && done < io->len; done += step) {
+        is_whole = iconv(converter, &from, &(size_t){step}, &to, &room) != (size_t)-1 &&
+                   iconv(converter, NULL, NULL, &to, &room) != (size_t)-1;
+    }
     (void)iconv_close(converter);
     *to = '\0';
     if (is_whole) {

@@ -151,6 +151,9 @@ static bool conclude(struct shell *sh, sherd_error *e, const char *sql)
     } else if ((state[0] == '5' || strncmp(state, "08", 2) == 0) && begins_with_any(sql, begins) &&
                sherd_transaction_state(sh->connection) == SHERD_IDLE) {
         (void)shell_refuse(sh, "the transaction could not begin");
+    } else if (sherd_transaction_state(sh->connection) == SHERD_IN_TRANSACTION) {
+        (void)shell_refuse(
+            sh, "the statement was not run, and the transaction would commit without it");
     }
     sherd_error_free(sh->last_error);
     sh->last_error = e;

@@ -12,6 +12,7 @@
 struct encoding {
     const char *name;
     bool is_wide; /* a character may have several bytes */
+    bool joins;   /* iconv holds a letter back to join it with an accent; PostgreSQL does not. */
     iconv_t in, out;
 };
 
@@ -141,6 +142,7 @@ struct status *encoding_open(const char *name, struct encoding **out)
     *e = (struct encoding){.name = k->name, .in = in, .out = back};
     e->is_wide = strncmp(k->table, "ISO", 3) != 0 && strncmp(k->table, "KOI", 3) != 0 &&
                  strncmp(k->name, "WIN", 3) != 0;
+    e->joins = strcmp(k->name, "WIN1255") == 0 || strcmp(k->name, "WIN1258") == 0;
     *out = e;
     return NULL;
 }
@@ -184,6 +186,7 @@ static int convert(iconv_t cd, struct slice text, size_t *out_done, struct buf *
         char *to = (char *)buf_extend(out, room);
         size_t free_room = room;
         size_t r = iconv(cd, &from, &left, &to, &free_room);
+        r = r == (size_t)-1 ? r : iconv(cd, NULL, NULL, &to, &free_room);
         out->len -= free_room;
         if (r == (size_t)-1 && errno != E2BIG) {
             error = errno;
@@ -229,8 +232,11 @@ struct status *encoding_read(struct encoding *e, struct slice text, size_t *out_
         buf_put_slice(out, text);
         return NULL;
     }
-    size_t done;
-    int error = convert(e->in, text, &done, out);
+    size_t done = 0;
+    int error = 0;
+    for (size_t n = 0; error == 0 && done < text.len; done += n) {
+        error = convert(e->in, slice_make(text.data + done, e->joins ? 1 : text.len), &n, out);
+    }
     size_t left = text.len - done;
     if (error == 0) {
         return NULL;

@@ -437,6 +437,22 @@ def programs_do_not_run_in_dumps_or_rehearsals(s):
     expect(shell(s, "-Atc", "SELECT count(*) FROM orchard") == "2\n", "a rehearsal has changed its parent")
 
 
+def a_refused_statement_commits_nothing(s):
+    huge = "printf %085000000d 0"  # more than a request can hold
+    text = f"CREATE TABLE whole (t text); BEGIN; INSERT INTO whole VALUES (''); INSERT INTO whole VALUES ($1) \\bind `{huge}` \\g\nEND;"
+    expect_text(shell(s, text=text, code=3), "was not run")
+    expect(shell(s, "-Atc", "SELECT count(*) FROM whole") == "0\n", "a part has committed")
+
+
+def letters_are_not_held_back_for_accents(s):
+    for name, data, letters in (("WIN1255", r"\371\321\354", "\u05e9\u05c1\u05dc"), ("WIN1258", r"a\354n", "a\u0301n")):
+        said = shell(s, "-qAt", text=f"""CREATE TEMP TABLE word (t text); SET client_encoding = {name};
+            \\copy word from program 'printf "{data}"'
+            \\set w '{data}'
+            INSERT INTO word VALUES (:'w'); RESET client_encoding; TABLE word;""")
+        expect(said.split() == [letters] * 2, ascii(said))
+
+
 def notifications_are_printed(s):
     expect_text(shell(s, text="LISTEN ripe; NOTIFY ripe, 'pears';"), 'notification "ripe" with payload "pears" received')
 
@@ -475,6 +491,7 @@ def main():
             a_read_error_is_not_the_end_of_a_script, a_held_session_does_not_delay_a_stop, a_lost_begin_ends_a_script,
             a_lost_wait_for_a_lock_ends_a_script, a_lost_node_ends_a_script, objects_are_described_as_in_psql,
             all_of_psql_is_known, programs_do_not_run_in_dumps_or_rehearsals, notifications_are_printed,
+            a_refused_statement_commits_nothing, letters_are_not_held_back_for_accents,
             the_prompt_survives_what_ends_a_script, the_user_comes_from_the_environment)
             if f.__name__ in sys.argv[1:] or not sys.argv[1:]])
 
