@@ -115,8 +115,7 @@ static void take_reply(struct call *k, Sherd__V1__ExecuteReply *m)
     if (m->done && !c->session.has_reports) {
         state_guess(c, k->text, m->tag);
     }
-    if (strcmp(m->tag, "DISCARD ALL") == 0 || strcmp(m->tag, "DEALLOCATE ALL") == 0 ||
-        (strcmp(m->tag, "DEALLOCATE") == 0 && c->pool != NULL && c->session.has_reports)) {
+    if (strcmp(m->tag, "DISCARD ALL") == 0 || strcmp(m->tag, "DEALLOCATE ALL") == 0) {
         c->epoch++;
     }
     if (m->report == NULL) {
@@ -265,7 +264,8 @@ static void read_message(struct call *k)
         grpc_sync_detach(k->stream);
         k->stream = NULL;
         enter(k, CALL_HEARING);
-    } else if (m == NULL) {
+    } else if (m == NULL) { /* A report that is due may have been too large to send. */
+        k->connection->has_unknown_state |= k->connection->session.has_reports;
         end(k, NULL);
     }
 }
@@ -281,7 +281,9 @@ static void take_answer(struct call *k, struct status *st)
         send_next(k);
     } else {
         if (st == NULL) {
-            take_state(c, k->answer);
+            const Sherd__V1__ExecuteReply *m = k->answer;
+            c->has_unknown_state |= c->session.has_reports && m->report == NULL;
+            take_state(c, m);
         } else if (strcmp(st->sqlstate, "25P02") == 0) {
             c->transaction = SHERD_IN_FAILED;
         } else {

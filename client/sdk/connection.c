@@ -109,7 +109,8 @@ void sherd_disconnect(sherd_connection *c)
 static struct status *clean_session(sherd_connection *c)
 {
     TRY(to_status(sherd_rollback(c)));
-    const char *sql = c->session.has_reports ? c->state->reset : "DISCARD ALL";
+    bool is_known = c->session.has_reports && !c->has_unknown_state;
+    const char *sql = is_known ? c->state->reset : "DISCARD ALL";
     return sql[0] != '\0' ? run_simple(c, sql, NULL) : NULL;
 }
 

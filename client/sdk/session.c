@@ -457,7 +457,9 @@ bool session_ensure(sherd_connection *c, struct status **out_error)
 {
     struct session *s = &c->session;
     *out_error = NULL;
-    if (s->is_over) {
+    /* The server refuses a second hold until it notices that the first one's connection is gone. */
+    bool is_deaf = s->has_reports && c->state->listens && s->hold == NULL && !s->needs_hold;
+    if (s->is_over || is_deaf) {
         session_drop(c, s->is_unwell);
     }
     if (s->needs_hold) {

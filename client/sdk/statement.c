@@ -79,23 +79,13 @@ static struct status *prepare(sherd_connection *c, struct prepared *p, sherd_res
     return to_status(hand_out_whole(r, out));
 }
 
-/* Each user of a pool prepares what it needs, and mostly the one before has done the same. */
-static bool is_prepared_already(const sherd_connection *c, const struct prepared *p,
-                                const char *sql, struct slice types)
-{
-    const Sherd__V1__PrepareStatementRequest *q = &p->request;
-    return c->pool != NULL && p->epoch == c->epoch && strcmp(q->sql, sql) == 0 &&
-           slice_eq(types, slice_make(q->param_types, q->n_param_types * sizeof(uint32_t)));
-}
-
 sherd_error *sherd_prepare(sherd_connection *c, const char *name, const char *sql, int type_count,
                            const uint32_t *types)
 {
     struct status *st = refuse(c);
     size_t count = type_count > 0 ? (size_t)type_count : 0;
     struct prepared *p = prepared_find(c, name);
-    if (st != NULL ||
-        (p != NULL && is_prepared_already(c, p, sql, slice_make(types, count * sizeof(*types))))) {
+    if (st != NULL) {
         return to_error(st);
     }
     if (p != NULL) {

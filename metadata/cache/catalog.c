@@ -48,7 +48,7 @@ enum name_kind {
     NAME_OWNER = 'w',
     NAME_ACCESS = 'a',
     NAME_MEMBER = 'b', /* its database is the scope */
-    NAME_ROLE = 'r', /* its oid is the scope */
+    NAME_ROLE = 'r',   /* its oid is the scope */
 };
 
 struct catalog {
@@ -152,8 +152,7 @@ static void typed_table_free(void *object)
 static struct omap_entry *desc_entry(const struct key_info *k, struct slice key, struct slice value,
                                      uint64_t mod_revision)
 {
-    void *message =
-        protobuf_c_message_unpack(k->type, &desc_allocator, value.len, value.data);
+    void *message = protobuf_c_message_unpack(k->type, &desc_allocator, value.len, value.data);
     if (message == NULL) {
         return NULL;
     }
@@ -887,8 +886,29 @@ void catalog_each_table_in(const struct catalog *c, uint32_t schema_id,
 {
     struct buf prefix = {0};
     name_key(&prefix, NAME_TABLE, schema_id, slice_str(""));
-    omap_scan_prefix(&c->map, buf_slice(&prefix), table_by_name, &(struct schema_walk){c, {fn, ctx}});
+    omap_scan_prefix(&c->map, buf_slice(&prefix), table_by_name,
+                     &(struct schema_walk){c, {fn, ctx}});
     buf_deinit(&prefix);
+}
+
+static bool note_found(void *found, struct omap_entry *e)
+{
+    (void)e;
+    *(bool *)found = true;
+    return false;
+}
+
+bool catalog_has_names_in(const struct catalog *c, uint32_t schema_id)
+{
+    static const enum name_kind kinds[] = {NAME_TABLE, NAME_SEQUENCE, NAME_TYPE};
+    struct buf prefix = {0};
+    bool found = false;
+    for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++) {
+        name_key(&prefix, kinds[i], schema_id, slice_str(""));
+        omap_scan_prefix(&c->map, buf_slice(&prefix), note_found, &found);
+    }
+    buf_deinit(&prefix);
+    return found;
 }
 
 CATALOG_EACH(comment, META_PREFIX_COMMENT, Sherd__V1__CommentDesc)
@@ -1034,7 +1054,8 @@ void catalog_overlay_lock(struct catalog *c, uint32_t table_id, uint64_t version
     x->original = omap_entry_ref(old);
     x->table.version = version;
     x->table.changing_job = 0;
-    struct omap_entry *e = omap_entry_create(buf_slice(&key), slice_make(NULL, 0), old->mod_revision);
+    struct omap_entry *e =
+        omap_entry_create(buf_slice(&key), slice_make(NULL, 0), old->mod_revision);
     e->object = x;
     e->object_free = shallow_table_free;
     omap_put_take(&c->map, e);

@@ -95,20 +95,13 @@ static void list_restoring(struct session *s, struct arena *a, Sherd__V1__Sessio
 
 /* ---- what cannot ---- */
 
-static bool note_table(void *found, const Sherd__V1__TableDesc *table)
-{
-    (void)table;
-    *(bool *)found = true;
-    return false;
-}
-
 /* Only committed ones count, since the open transaction would be lost anyway. */
-static bool has_temporary_tables(struct session *s)
+static bool has_temporary_objects(struct session *s)
 {
     bool found = false;
     if (s->temp_schema != 0) {
         struct catalog *c = catalog_current(s->router->catalog);
-        catalog_each_table_in(c, s->temp_schema, note_table, &found);
+        found = catalog_has_names_in(c, s->temp_schema);
         catalog_unref(c);
     }
     return found;
@@ -125,7 +118,7 @@ static void list_unrestorable(struct session *s, struct arena *a, Sherd__V1__Ses
         has_statements |= p->is_inner;
     }
     const char *kinds[UNRESTORABLE_MAX] = {advisory_is_held(s, false) ? "advisory locks" : NULL,
-                                           has_temporary_tables(s) ? "temporary tables" : NULL,
+                                           has_temporary_objects(s) ? "temporary objects" : NULL,
                                            has_cursors ? "cursors" : NULL,
                                            has_statements ? "statements of PREPARE" : NULL,
                                            s->slots != NULL ? "replication slots" : NULL};
@@ -227,5 +220,7 @@ bool client_may_abandon_query(const struct session *s)
         }
     }
     const struct effects *e = p->effects;
-    return plan_is_read_only(p) && (e == NULL || (!e->has_unknown && e->sequences.n == 0));
+    /* Even a STABLE routine can call one that writes. */
+    return plan_is_read_only(p) &&
+           (e == NULL || (!e->has_unknown && !e->has_routine && e->sequences.n == 0));
 }

@@ -11,6 +11,7 @@
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <time.h>
 
 enum { ROUNDS = 5, READS = 2000, BATCHES = 20, BATCH = 100, ROWS = 1000, THREADS_MAX = 64 };
@@ -81,8 +82,13 @@ static void *read_by_libsherd(void *arg)
         sherd_result *r = NULL;
         int has_row = 0;
         check(sherd_pool_acquire(x->pool, -1, &c));
-        check(sherd_prepare(c, "read", read_sql, 0, NULL));
-        check(sherd_execute_statement(c, &s, &r));
+        sherd_error *e = sherd_execute_statement(c, &s, &r);
+        if (e != NULL && strcmp(sherd_error_sqlstate(e), "26000") == 0) {
+            sherd_error_free(e);
+            check(sherd_prepare(c, "read", read_sql, 0, NULL));
+            e = sherd_execute_statement(c, &s, &r);
+        }
+        check(e);
         check(sherd_next_row(r, &has_row));
         require(has_row, "a row is missing");
         check(sherd_result_finish(r));

@@ -7,5 +7,7 @@
 /* Calls fn in the order of their names, until it returns false. */
 void catalog_each_table_in(const struct catalog *c, uint32_t schema_id,
                            bool (*fn)(void *ctx, const Sherd__V1__TableDesc *d), void *ctx);
+/* Whether it has a table, a view, a sequence or a type. */
+bool catalog_has_names_in(const struct catalog *c, uint32_t schema_id);
 
 #endif

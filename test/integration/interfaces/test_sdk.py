@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """What libsherd has beyond libpq, and the code of docs/using/sdk.md. test_sdk_calls.py compares the rest with libpq.
 
-usage: test_sdk.py [--long] [CASE...]     (--long adds a session that is idle for 11 minutes)
+usage: test_sdk.py [--long] [CASE...]     (--long adds a session that is idle for 11 minutes, and one with a huge setting)
 """
 import ctypes as C
 import os
@@ -14,6 +14,7 @@ import tempfile
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack, suppress
 from functools import partial
 from pathlib import Path
 
@@ -104,6 +105,9 @@ def results_that_are_left(cluster):
         assert sdk.column_name(r, 0) == b"n"
         sdk.result_free(r)
         assert db.value("SELECT currval('drawn')") == "3000"
+        db.rows("CREATE FUNCTION draw(int) RETURNS int STABLE LANGUAGE plpgsql AS $$BEGIN RETURN nextval('drawn'); END$$")
+        db.rows("SELECT draw(g), repeat('x', 10000) FROM generate_series(1, 3000) g", reads=1)
+        assert db.value("SELECT currval('drawn')") == "6000"
 
 
 def preparing_begins_no_transaction(cluster):
@@ -183,6 +187,52 @@ def a_pool_resets_its_sessions(cluster):
     sdk.pool_destroy(pool)
 
 
+def a_pool_prepares_anew(cluster):
+    pool = Pointer()
+    must(sdk.pool_create(C.byref(options(endpoints=address(cluster))), 1, C.byref(pool)))
+    for sql, stored in (("CREATE TABLE codes (code int)", "7"), ("ALTER TABLE codes ALTER code TYPE text", "007")):
+        with Sherd(pool) as db:
+            db.rows(sql)
+            assert db.value("INSERT INTO codes VALUES ($1) RETURNING code::text", b"007", way="prepared") == stored
+    sdk.pool_destroy(pool)
+
+
+def a_state_too_large_to_report_is_reset(cluster):
+    with connect(cluster) as db:
+        db.rows("CREATE ROLE large; SET ROLE large; SELECT length(set_config('app.x', repeat(chr(39), 42000000), false))")
+        must(sdk.reset(db.c))
+        assert db.value("SELECT current_user") == "sherd"
+
+
+def a_listener_whose_connection_broke_on_one_side(cluster):
+    peers, is_done = {}, threading.Event()
+
+    def relay():
+        while not is_done.is_set():
+            for end in select.select([door, *peers], [], [], 0.1)[0]:
+                if end is door:
+                    near, far = door.accept()[0], socket.create_connection(("127.0.0.1", cluster.sql_port(1) + 1))
+                    peers.update({near: far, far: near})
+                    continue
+                with suppress(OSError):
+                    if data := end.recv(65536):
+                        peers[end].sendall(data)
+                        continue
+                left_open.append(peers.pop(end))
+    left_open = []
+    with socket.create_server(("127.0.0.1", 0)) as door, ExitStack() as stack:
+        thread = threading.Thread(target=relay)
+        thread.start()
+        stack.callback(lambda: is_done.set() or thread.join())
+        with Sherd(endpoints=f"127.0.0.1:{door.getsockname()[1]}", no_discovery=1) as db:
+            db.rows("SELECT 1")
+            next(iter(peers)).shutdown(socket.SHUT_RDWR)
+            assert db.notification(300) is None  # The library notices the break here.
+            await_that(lambda: not db.run("LISTEN deaf").error, "it listens")
+            await_that(lambda: not db.run("NOTIFY deaf").error, "it notifies")
+            assert db.notification() == (b"deaf", b"")
+
+
 def threads_share_a_pool(cluster):
     pool = Pointer()
     must(sdk.pool_create(C.byref(options(endpoints=address(cluster))), 3, C.byref(pool)))
@@ -231,6 +281,7 @@ def a_role_that_cannot_be_restored(cluster):
 
 def only_committed_temporary_tables_are_missed(cluster):
     for setup, error in (("BEGIN; CREATE TEMP TABLE x ()", None), ("CREATE TEMP TABLE x ()", "57P01"),
+                         ("CREATE TEMP SEQUENCE x", "57P01"), ("CREATE DOMAIN pg_temp.x int", "57P01"),
                          ("CREATE TEMP TABLE x (); COMMIT; BEGIN; DROP TABLE x", "57P01")):
         with connect(cluster) as admin, connect(cluster) as db:
             pid = db.value(f"SELECT pg_backend_pid(); {setup}")
@@ -275,7 +326,8 @@ def a_listener_fails_over_to_a_discovered_node(cluster):
 
 def main():
     cases = [the_manual_runs, urls, quoting, results_that_are_left, batches, calls_that_do_not_block, a_pool_resets_its_sessions,
-             preparing_begins_no_transaction, every_setting_is_restored,
+             preparing_begins_no_transaction, every_setting_is_restored, a_pool_prepares_anew,
+             *[a_state_too_large_to_report_is_reset] * ("--long" in sys.argv), a_listener_whose_connection_broke_on_one_side,
              threads_share_a_pool, forks, a_role_that_cannot_be_restored, *[a_live_session_does_not_expire] * ("--long" in sys.argv),
              only_committed_temporary_tables_are_missed, a_drained_node_is_left_unless_state_would_be_lost,
              a_listener_fails_over_to_a_discovered_node]
