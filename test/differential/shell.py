@@ -34,6 +34,7 @@ NAMED_STOP = re.compile(rb"(\\H|\\crosstabview|\\gdesc|format latex|\\lo_unlink|
                         rb"|is not valid in the client encoding|the result has a character|\\connect has invalid arguments")
 # These stops apply only while ON_ERROR_STOP is not set.
 CAUTIOUS_STOP = re.compile(rb"set ON_ERROR_STOP=off to go on")
+OPEN_QUOTE = b": unterminated quoted string\n"
 ACCEPTED = {"same", "stopped", "unjudged"}
 Outcome = collections.namedtuple("Outcome", "status data output files errors")
 
@@ -91,7 +92,8 @@ class Comparison:
         if is_cautious and theirs.status == 0 and b"error:" in theirs.errors.lower():
             may_have_set_it = "ON_ERROR_STOP" in str(script)
             theirs = theirs._replace(status=0 if may_have_set_it and ours.status == 0 else 1)
-        if b"Tuples only is on" in ours.output:  # A stray quote has exposed a \t, which hides the shell's command tags.
+        # A stray quote can expose a \t, which hides the shell's command tags, or an \echo with an apostrophe.
+        if b"Tuples only is on" in ours.output or theirs.errors.count(OPEN_QUOTE) > ours.errors.count(OPEN_QUOTE):
             theirs = theirs._replace(output=ours.output)
         differing = [part for part in ("data", "status", "output", "files") if getattr(ours, part) != getattr(theirs, part)]
         return differing[0] if differing else "same", ours, theirs
