@@ -73,6 +73,7 @@ class Rendered:
     def __init__(self):
         self.dir = tempfile.mkdtemp(prefix="sherd-test-")
         whole = {f"db{i}": {"sherd_node": i, "ansible_host": f"10.0.0.{10 + i}", "sherd_joins": i == 4} for i in range(1, 5)}
+        whole["db3"]["sherd_joins"] = "false"  # as an INI inventory gives it
         whole["db1"].update(sherd_settings={"storage": {"cache_mb": 64, "gc_ttl": "2h"}, "raft": {"election_ms": 1000},
                                             "sql": {"connections_max": 10, "socket_dir": False}},
                             sherd_logger={"level": "warn", "components": {"raft": "debug"}},
@@ -148,6 +149,16 @@ def run_tasks(folder, name, inventory, *arguments):
         json.dump([{"hosts": "all", "connection": "local", "gather_facts": False,
                     "tasks": [{"import_role": {"name": "sherd", "tasks_from": name}}]}], play)
     return ansible("-i", hosts.name, play.name, *arguments)
+
+
+def parsed_secrets_are_refused():
+    common = {"sherd_password": "secret", "sherd_tarball": "a.tar.gz", "jwks": '{"n":"a\\/b"}',
+              "ansible_facts": {"distribution": "Debian", "distribution_version": "12"}}
+    hosts = {f"db{i}": {"sherd_node": i, "sherd_files": [{"dest": "/a", "content": content}, {"dest": "/b", "src": "b"}]}
+             for i, content in enumerate(("{{ jwks | string }}", "{{ jwks }}", 0o123), 1)}
+    with tempfile.TemporaryDirectory() as d:
+        r = run_tasks(d, "check", {"sherd": {"hosts": hosts}}, "-e", json.dumps(common))
+    expect(re.findall(r"^(\w+) .* failed=0", r.stdout, re.M) == ["db1"] and "has parsed" in r.stdout, r.stdout + r.stderr)
 
 
 def the_manual_passes_check_mode():
@@ -333,7 +344,7 @@ def main():
     try:
         return run_cases([(f.__name__.replace("_", " "), f) for f in (
             playbooks_are_well_formed, every_variable_is_specified,
-            templates_are_rendered, configurations_are_taken, bad_settings_are_found,
+            templates_are_rendered, configurations_are_taken, bad_settings_are_found, parsed_secrets_are_refused,
             the_manual_passes_check_mode, login_rules_do_not_stop_the_health_check,
             units_allow_what_the_server_needs, every_installation_has_certificate_authorities,
             the_unit_is_sound, the_rules_are_sound, packages_are_those_of_the_libraries, what_is_amiss_is_told,

@@ -5,7 +5,7 @@
 # sherd_uid:      id of the user sherd; the same on all hosts that share a folder of backups. Default: any free one.
 
 # What the playbooks log in with. Needed where sherd_password is a verifier and there are no certificates.
-sherd_login_password: "{{ sherd_password | default('') }}"
+sherd_login_password: "{{ sherd_password | default('') | string }}"
 # Log in from the machine that runs ansible, with the command in sherd_build_dir, instead of from a node.
 sherd_login_from_control: false
 

@@ -28,6 +28,14 @@
       that neither another item nor a variable such as sherd_backup_keys writes.
     quiet: true
 
+- name: Check that the files' contents are text
+  ansible.builtin.assert:
+    that: sherd_files | map(attribute='content', default='') | reject('string') | reject('vault_encrypted') | list | length == 0
+    fail_msg: >-
+      Ansible has parsed a content of sherd_files as a number or a structure, which can change it. Quote the text, and end
+      its template with "| string".
+    quiet: true
+
 - name: Check the host
   ansible.builtin.assert:
     that:

@@ -14,7 +14,7 @@
 - name: Write the password, the keys and further files
   ansible.builtin.copy:
     src: "{{ sherd_secret.src | default(omit) }}"
-    content: "{{ sherd_secret.content | default(omit) }}"
+    content: "{{ sherd_secret.content | default(omit) | string }}"
     dest: "{{ item }}"
     owner: "{{ sherd_secret.owner | default('sherd') }}"
     group: sherd

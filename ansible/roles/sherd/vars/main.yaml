@@ -40,7 +40,7 @@ sherd_ever: "{{ sherd_members + groups[sherd_group ~ '_removed'] | default([]) }
 # The nodes that form the cluster at its first start.
 sherd_founders: "{{ sherd_ever | reject('in', sherd_joiners) }}"
 sherd_joiners: "{{ sherd_ever | map('extract', hostvars) | selectattr('sherd_joins', 'defined')
-  | selectattr('sherd_joins') | map(attribute='inventory_hostname') }}"
+  | selectattr('sherd_joins', 'truthy', true) | map(attribute='inventory_hostname') }}"
 
 sherd_node_cert_files: [ca.crt, "node.{{ sherd_node }}.crt", "node.{{ sherd_node }}.key"]
 # Between packages and binaries, the command is not always where the inventory says.
@@ -59,8 +59,9 @@ sherd_key_files:
   backup: "{{ [sherd_settings.backup.key_file | default('', true), sherd_config_dir ~ '/backup.key_file'] | select('match', sherd_own_path) | first }}"
   credentials: "{{ [sherd_settings.backup.credentials_file | default('', true), sherd_config_dir ~ '/backup.credentials_file']
     | select('match', sherd_own_path) | first }}"
+# Unless a template ends with the filter string, Ansible parses text that looks like a list or a dictionary.
 sherd_own_secrets:
-  - {dest: "{{ sherd_config_dir }}/password", content: "{{ sherd_password | string }}\n", owner: root, mode: "0640"}
+  - {dest: "{{ sherd_config_dir }}/password", content: "{{ (sherd_password ~ '\n') | string }}", owner: root, mode: "0640"}
   - {dest: "{{ sherd_key_files.storage }}", content: "{{ sherd_storage_keys | join('\n') }}\n"}
   - {dest: "{{ sherd_key_files.backup }}", content: "{{ sherd_backup_keys | join('\n') }}\n", is_read_at_use: true}
   - {dest: "{{ sherd_key_files.credentials }}", content: "{{ sherd_backup_credentials }}\n", is_read_at_use: true}
