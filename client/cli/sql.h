@@ -173,6 +173,9 @@ sherd_error *result_deliver(struct shell *sh, sherd_result *r, struct destinatio
                             bool is_last);
 sherd_error *result_print(struct shell *sh, sherd_result *r, struct destination *to);
 FILE *destination_file(struct shell *sh, struct destination *to); /* NULL if it cannot be opened */
+/* Fails with errno, unless `out` leads to a command that succeeds without reading all its input. */
+void destination_take_write_error(struct shell *sh, struct destination *to, const FILE *out,
+                                  const char *what);
 /* The data of the COPY that r stands on, from the source at hand or to the output. */
 sherd_error *shell_copy(struct shell *sh, sherd_result *r, struct destination *to);
 void shell_skip_copy_data(struct shell *sh, struct destination *to);

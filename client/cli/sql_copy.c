@@ -7,7 +7,6 @@
 
 #include "base/scoped.h"
 
-#include <errno.h>
 #include <string.h>
 #include <strings.h>
 #include <unistd.h>
@@ -104,8 +103,8 @@ static sherd_error *copy_out(struct shell *sh, sherd_result *r, struct destinati
     sherd_error *e = NULL;
     while (len > 0 && (e = sherd_copy_receive(r, &data, &len)) == NULL) {
         if (out != NULL && !to->has_failed &&
-            (len > 0 ? fwrite(data, 1, len, out) != len : fflush(out) != 0) && errno != EPIPE) {
-            to->has_failed = !shell_fail(sh, "could not write COPY data: %s", strerror(errno));
+            (len > 0 ? fwrite(data, 1, len, out) != len : fflush(out) != 0)) {
+            destination_take_write_error(sh, to, out, "COPY data");
         }
     }
     return e;

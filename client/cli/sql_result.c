@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 /* psql prints no rows of a statement that fails. Output is held back up to this size. */
@@ -36,6 +37,22 @@ FILE *destination_file(struct shell *sh, struct destination *to)
     return to->opened.file;
 }
 
+void destination_take_write_error(struct shell *sh, struct destination *to, const FILE *out,
+                                  const char *what)
+{
+    int error = errno;
+    const struct channel *c = to->copied != NULL ? to->copied
+                              : to->file != NULL ? &to->opened
+                                                 : &sh->redirected;
+    siginfo_t end = {0};
+    bool has_succeeded = error == EPIPE && c->file == out && c->pid != 0 &&
+                         waitid(P_PID, (id_t)c->pid, &end, WEXITED | WNOWAIT) == 0 &&
+                         end.si_status == 0;
+    if (!has_succeeded) {
+        to->has_failed = !shell_fail(sh, "could not write %s: %s", what, strerror(error));
+    }
+}
+
 struct held_output {
     FILE *stream;
     char *text;
@@ -56,10 +73,7 @@ static void release(struct shell *sh, struct held_output *held, struct destinati
     } else if (may_page) {
         output_page((const char *)text.data, text.len);
     } else if (fwrite(text.data, 1, text.len, out) != text.len || fflush(out) != 0) {
-        /* A command need not read all of its input. */
-        if ((to->file != NULL ? to->opened.pid : sh->redirected.pid) == 0) {
-            to->has_failed = !shell_fail(sh, "could not write the result: %s", strerror(errno));
-        }
+        destination_take_write_error(sh, to, out, "the result");
     }
     rewind(held->stream);
 }
