@@ -293,6 +293,19 @@ static void take_answer(struct call *k, struct status *st)
     }
 }
 
+/* It needs no server. Programs ignore the error of a ROLLBACK, so it must not be the one call that
+ * reports what else was lost. */
+static void roll_back_lost(struct call *k)
+{
+    Sherd__V1__ExecuteReply *m = ARENA_NEW(k->reply_arena, Sherd__V1__ExecuteReply);
+    sherd__v1__execute_reply__init(m);
+    m->done = true;
+    m->tag = (char *)"ROLLBACK";
+    buf_put(&k->replies, &m, sizeof(void *));
+    k->connection->is_lost = false;
+    end(k, NULL);
+}
+
 bool call_step(struct call *k)
 {
     struct status *st = NULL;
@@ -300,6 +313,8 @@ bool call_step(struct call *k)
     if (grpc_sync_is_forked()) {
         k->stage = CALL_ENDED;
         k->error = error_if_forked();
+    } else if (k->rolls_back && k->connection->is_lost) {
+        roll_back_lost(k);
     } else if (k->stage == CALL_CONNECTING) {
         if (!session_ensure(k->connection, &st)) {
             return false;

@@ -164,7 +164,7 @@ struct call {
     size_t needed_count, needed_at;
     bool only_prepares;
     const char *text; /* of the last statement */
-    bool has_several, may_end_transaction;
+    bool has_several, may_end_transaction, rolls_back;
 
     enum call_stage stage;
     struct grpc_sync_stream *stream;

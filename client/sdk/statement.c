@@ -189,7 +189,8 @@ static struct status *add_statement(struct call *k, const struct sherd_statement
 }
 
 /* The elements of the array have the size that the program was compiled with. */
-static struct status *fill_request(struct call *k, const struct sherd_statement *array, size_t count)
+static struct status *fill_request(struct call *k, const struct sherd_statement *array,
+                                   size_t count)
 {
     Sherd__V1__ExecuteRequest *q = &k->request;
     q->batch = ARENA_ARRAY(k->arena, Sherd__V1__BatchStatement *, count);
@@ -216,10 +217,21 @@ static struct status *fill_request(struct call *k, const struct sherd_statement 
     return NULL;
 }
 
-static bool is_rollback(const struct sherd_statement *s)
+static bool skip_word(const char **sql, const char *word)
 {
-    const char *sql = s->sql != NULL ? s->sql + strspn(s->sql, " \t\r\n") : "";
-    return strncasecmp(sql, "ROLLBACK", 8) == 0 && sql[8 + strspn(sql + 8, "; \t\r\n")] == '\0';
+    *sql += strspn(*sql, " \t\r\n");
+    bool is_there = strncasecmp(*sql, word, strlen(word)) == 0;
+    *sql += is_there ? strlen(word) : 0;
+    return is_there;
+}
+
+static bool is_rollback(const char *sql)
+{
+    if (sql == NULL || !(skip_word(&sql, "ROLLBACK") || skip_word(&sql, "ABORT"))) {
+        return false;
+    }
+    (void)(skip_word(&sql, "WORK") || skip_word(&sql, "TRANSACTION"));
+    return sql[strspn(sql, "; \t\r\n")] == '\0';
 }
 
 static struct status *start(sherd_connection *c, const struct sherd_statement *array, int count,
@@ -228,11 +240,10 @@ static struct status *start(sherd_connection *c, const struct sherd_statement *a
     if (count < 0) {
         return status_new(INVALID, "a batch cannot have %d statements", count);
     }
-    if (c->is_lost && c->call == NULL && count == 1 && is_rollback(array)) {
-        c->is_lost = false;
-    }
-    TRY(refuse(c));
+    bool rolls_back = count == 1 && is_rollback(array->sql);
+    TRY(rolls_back ? connection_check_free(c) : refuse(c));
     sherd_result *r = result_create(c);
+    r->call.rolls_back = rolls_back;
     struct status *st = fill_request(&r->call, array, (size_t)count);
     if (st != NULL) {
         result_destroy(r);

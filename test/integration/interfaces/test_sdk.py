@@ -301,6 +301,16 @@ def a_drained_node_is_left_unless_state_would_be_lost(cluster):
         cluster.cli("node", "keep", "2", "-p", str(cluster.sql_port(1) + 1))
 
 
+def a_rollback_does_not_hide_a_lost_lock(cluster):
+    for sql, way in (("ROLLBACK", "wait"), ("abort;", "poll"), (" rollback  work", "batch")):
+        with connect(cluster) as admin, connect(cluster) as db:
+            db.rows("BEGIN; SELECT pg_advisory_lock_shared(8)")
+            terminate(admin, db)
+            assert db.run("SELECT 1").state == db.run("ROLLBACK TO x").state == "E"
+            assert db.run(sql, way=way).items == [(b"ROLLBACK", 0)]
+            assert db.run("SELECT 1").error[0] == "57P01"
+
+
 def a_live_session_does_not_expire(cluster):
     with connect(cluster) as db:
         db.rows("BEGIN; SELECT pg_advisory_lock(9)")
@@ -326,7 +336,7 @@ def a_listener_fails_over_to_a_discovered_node(cluster):
 
 def main():
     cases = [the_manual_runs, urls, quoting, results_that_are_left, batches, calls_that_do_not_block, a_pool_resets_its_sessions,
-             preparing_begins_no_transaction, every_setting_is_restored, a_pool_prepares_anew,
+             preparing_begins_no_transaction, every_setting_is_restored, a_pool_prepares_anew, a_rollback_does_not_hide_a_lost_lock,
              *[a_state_too_large_to_report_is_reset] * ("--long" in sys.argv), a_listener_whose_connection_broke_on_one_side,
              threads_share_a_pool, forks, a_role_that_cannot_be_restored, *[a_live_session_does_not_expire] * ("--long" in sys.argv),
              only_committed_temporary_tables_are_missed, a_drained_node_is_left_unless_state_would_be_lost,
