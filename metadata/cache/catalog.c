@@ -1055,7 +1055,7 @@ void catalog_overlay_lock(struct catalog *c, uint32_t table_id, uint64_t version
     x->table.version = version;
     x->table.changing_job = 0;
     struct omap_entry *e =
-        omap_entry_create(buf_slice(&key), slice_make(NULL, 0), old->mod_revision);
+        omap_entry_create(buf_slice(&key), omap_entry_value(old), old->mod_revision);
     e->object = x;
     e->object_free = shallow_table_free;
     omap_put_take(&c->map, e);
