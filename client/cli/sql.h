@@ -67,7 +67,6 @@ struct shell {
     sherd_error *last_error; /* for \errverbose */
     bool has_pager;
     bool is_timing;
-    bool has_listened;
     bool is_one_transaction;
     bool has_error_policy; /* ON_ERROR_STOP was set, to either value. */
     int abort_code; /* If not 0, all scripts end with this exit code, whatever ON_ERROR_STOP says. */

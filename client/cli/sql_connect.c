@@ -150,7 +150,6 @@ bool shell_connect(struct shell *sh, const char *database)
     }
     shell_disconnect(sh);
     sh->connection = c;
-    sh->has_listened = false;
     char *copy = mem_strdup(database);
     mem_free(sh->database);
     sh->database = copy;

@@ -250,7 +250,6 @@ static bool execute(struct shell *sh, const char *sql, int count, struct destina
         if (e == NULL) {
             const char *tag = sherd_tag(r);
             rows += sherd_row_count(r);
-            sh->has_listened |= tag != NULL && strcmp(tag, "LISTEN") == 0;
             *out_keeps_savepoint |= changes_savepoints(tag);
             e = sherd_next_result(r, &has_result);
         }
@@ -314,7 +313,7 @@ static bool print_notifications(struct shell *sh, struct arena *a)
 {
     const struct sherd_notification *n = NULL;
     sherd_error *e = NULL;
-    while (sh->has_listened && sh->abort_code == 0 &&
+    while (sh->abort_code == 0 &&
            (e = sherd_next_notification(sh->connection, 0, &n)) == NULL && n != NULL) {
         const char *payload =
             *n->payload != '\0' ? arena_printf(a, " with payload \"%s\"", n->payload) : "";
