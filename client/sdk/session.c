@@ -441,8 +441,19 @@ static struct status *refuse_new_session(sherd_connection *c)
     if (c->has_had_session && !c->may_reconnect) {
         return status_sql(NOT_FOUND, "08003", "the session was lost");
     }
-    /* A listener hears of its loss only when it listens again, so that it misses nothing later. */
-    return c->state->listens && c->locks == LOCKS_NONE ? NULL : state_take_loss(c);
+    /* A listener hears of missed notifications only when it listens again, so that it misses nothing
+     * later. The loss of locks cannot wait for that, and is a separate error. */
+    bool listens = c->state->listens;
+    if (listens && c->locks == LOCKS_NONE) {
+        return NULL;
+    }
+    c->state->listens = false;
+    struct status *st = state_take_loss(c);
+    c->state->listens = listens;
+    if (listens) {
+        grpc_poller_wake(c->poller);
+    }
+    return st;
 }
 
 /* A session with state that would be lost stays on its node for as long as it is of use. */

@@ -233,6 +233,19 @@ def a_listener_whose_connection_broke_on_one_side(cluster):
             assert db.notification() == (b"deaf", b"")
 
 
+def a_listener_with_a_lock_misses_nothing_after_its_error(cluster):
+    def event_loop():
+        while not (db.await_descriptor() or db.notification()):
+            pass
+    with connect(cluster) as db, connect(cluster) as admin:
+        db.rows("LISTEN jobs; SELECT pg_advisory_lock(9)")
+        terminate(admin, db)
+        for lost in "advisory locks", "undelivered notifications":
+            assert failure(event_loop).args == ("57P01", f"the session was lost with its {lost}")
+        admin.rows("NOTIFY jobs")
+        assert db.notification(60000) == (b"jobs", b"")
+
+
 def threads_share_a_pool(cluster):
     pool = Pointer()
     must(sdk.pool_create(C.byref(options(endpoints=address(cluster))), 3, C.byref(pool)))
@@ -340,7 +353,7 @@ def main():
              *[a_state_too_large_to_report_is_reset] * ("--long" in sys.argv), a_listener_whose_connection_broke_on_one_side,
              threads_share_a_pool, forks, a_role_that_cannot_be_restored, *[a_live_session_does_not_expire] * ("--long" in sys.argv),
              only_committed_temporary_tables_are_missed, a_drained_node_is_left_unless_state_would_be_lost,
-             a_listener_fails_over_to_a_discovered_node]
+             a_listener_with_a_lock_misses_nothing_after_its_error, a_listener_fails_over_to_a_discovered_node]
     names = [word for word in sys.argv[1:] if word != "--long"]
     with Cluster() as cluster:
         return run_cases([(case.__name__, partial(case, cluster)) for case in cases if not names or case.__name__ in names])

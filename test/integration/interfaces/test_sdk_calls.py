@@ -286,7 +286,9 @@ class Trial:
                 assert not self.cluster.heal(), "a node has ended by itself"
                 self.cluster.wait_ready(120)
         same("report of a lost transaction", state != "I" and not errors, False)
-        same("report of lost state", sum(e[0] == "57P01" and "was lost with" in e[1] for e in errors), has_loss)
+        losses = [e[1] for e in errors if e[0] == "57P01" and "was lost with" in e[1]]
+        is_split = len(losses) == 2 and "advisory locks" in losses[0] and losses[1].endswith("its undelivered notifications")
+        same("report of lost state", len(losses) - is_split, has_loss)
         same("state after a failover", *(c.rows(STATE) for c in self.clients))
 
     def await_new_session(self, errors):
