@@ -340,8 +340,12 @@ class Life:
         run("ip", "addr", "del", f"{stranger}/32", "dev", self.hosts.bridge)
 
     def deploy_again(self):
+        """Host 1 is as after an interrupted play, which has written files but not loaded them."""
         before = [self.started(n) for n in self.hosts.hosts]
+        self.hosts[1].ssh("sudo nft delete table inet sherd && sudo touch /etc/systemd/system/sherd.service")
         self.playbook("deploy.yaml")
+        loaded = self.hosts[1].ssh("sudo nft list tables; systemctl show sherd -p NeedDaemonReload")
+        expect("inet sherd" in loaded and "NeedDaemonReload=no" in loaded, loaded)
         expect(self.recap and not any(self.recap.values()), f"changed: {self.recap}")
         expect(before == [self.started(n) for n in self.hosts.hosts], "a node was restarted")
 

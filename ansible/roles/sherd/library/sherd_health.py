@@ -89,12 +89,12 @@ def main() -> None:
         code, text = node.status()
         is_installed = node.service("LoadState") != "not-found"
         module.exit_json(code=code, text=text, service=node.service("SubState") if is_installed else "not installed")
+    advice = "" if options["is_restarted"] else " Repair that first, or restart nodes regardless with -e sherd_force=true."
     reason = node.wait(node.why_not_serving, options["ready_timeout_s"])
     if reason:
-        module.fail_json(msg=f"Node {options['node']} does not serve: {reason}. Its journal ends with: {node.last_output()}")
+        module.fail_json(msg=f"Node {options['node']} does not serve: {reason}.{advice} Its journal ends with: {node.last_output()}")
     reason = node.wait(node.why_not_whole, options["caught_up_timeout_s"]) if options["goal"] == "whole" else ""
     if reason:
-        advice = "" if options["is_restarted"] else " Repair that first, or restart nodes regardless with -e sherd_force=true."
         module.fail_json(msg=f"The cluster is not whole: {reason}.{advice}")
     module.exit_json()
 

@@ -27,6 +27,13 @@ def saved(path: Path) -> Path:
     return path.with_name(f".{path.name}.previous")
 
 
+def started() -> str:
+    try:
+        return STARTED.read_text("utf-8")
+    except FileNotFoundError:
+        return ""
+
+
 def is_stale(module: AnsibleModule) -> bool:
     return bool(module.run_command(["sha256sum", "--check", "--status", "--strict", str(STARTED)])[0])
 
@@ -65,7 +72,7 @@ def save(module: AnsibleModule, record: dict[str, Any]) -> None:
             kept.append(str(path))
         except OSError as error:  # For example, a read-only mount with secrets.
             module.warn(f"A change of {path} could not be rolled back: {error.strerror}.")
-    write_record({**module.params, "files": kept, "version": package_version(module),
+    write_record({**module.params, "files": kept, "version": package_version(module), "started": started(),
                   "was_encrypted": Path(module.params["data_dir"], "keys").exists()})
 
 
@@ -122,6 +129,10 @@ def main() -> None:
         "config_dir": {}, "data_dir": {}, "storage_keys": {}, "backup_keys": {}})
     action = module.params["action"]
     record = json.loads(RECORD.read_text()) if RECORD.exists() else {}
+    # After an interrupted deployment, the node may have been started with the new files. The saved ones are then obsolete.
+    if record and action in ("save", "compare") and started() not in ("", record.get("started")) and not module.check_mode:
+        discard(record)
+        record = {}
     if action == "compare":
         config = saved(Path(record["config_dir"], "sherd.yaml")) if record else None
         module.exit_json(is_running=STARTED.exists(), is_stale=is_stale(module),

@@ -55,7 +55,10 @@
     - "{{ sherd_releases_dir }}"
     - /var/cache/sherd-server.deb
     - /var/cache/sherd-client.deb
-  notify: Read the units again
+
+- name: Read the units again
+  ansible.builtin.systemd:
+    daemon_reload: true
 
 - name: Remove the user
   ansible.builtin.user:

@@ -16,7 +16,13 @@
     group: root
     mode: "0644"
     validate: /usr/sbin/nft --check --file %s
-  notify: Apply the firewall rules
+  when: sherd_firewall | bool
+
+# The role has no handlers: after an interrupted play, the next one would find the files unchanged and never run them.
+- name: Apply the firewall rules
+  ansible.builtin.command:
+    argv: [/usr/sbin/nft, --file, "{{ sherd_config_dir }}/firewall.nft"]
+  changed_when: false
   when: sherd_firewall | bool
 
 # nftables.service, where it is used, begins by forgetting all rules.
@@ -36,12 +42,12 @@
     owner: root
     group: root
     mode: "0644"
-  notify: Read the units again
   when: sherd_firewall | bool
 
 - name: Take the firewall rules away
   ansible.builtin.include_tasks: firewall_off.yaml
   when: not sherd_firewall | bool
 
-- name: Apply what has changed
-  ansible.builtin.meta: flush_handlers
+- name: Read the units again
+  ansible.builtin.systemd:
+    daemon_reload: true

@@ -2,7 +2,6 @@
   ansible.builtin.file:
     path: /etc/systemd/system/nftables.service.d/sherd.conf
     state: absent
-  notify: Read the units again
 
 - name: Find the rules
   ansible.builtin.stat:

@@ -26,6 +26,7 @@
       ansible.builtin.systemd:
         name: sherd.service
         state: restarted
+        daemon_reload: true
       register: sherd_restarted
 
     - name: Wait until the cluster is whole again

@@ -5,17 +5,14 @@
     owner: root
     group: root
     mode: "0644"
-  notify: Read the units again
   register: sherd_wrote_unit
-
-- name: Read the units again now
-  ansible.builtin.meta: flush_handlers
 
 - name: Start the service, now and with the host
   ansible.builtin.systemd:
     name: sherd.service
     enabled: true
     state: started
+    daemon_reload: true
   when: not (ansible_check_mode and sherd_wrote_unit is changed) # The unit may not exist yet.
 
 # Only now that the unit no longer names them. In PATH they would hide those of the packages.
