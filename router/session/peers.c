@@ -92,7 +92,9 @@ static struct status *end_sessions(struct fiber *f, struct router *r, void *arg)
     (void)arg;
     LIST_FOREACH_SAFE(it, next, &r->sessions)
     {
-        session_end(LIST_ITEM(it, struct session, link), terminated());
+        struct status *st = terminated();
+        st->code = STATUS_UNAVAILABLE; /* so that sherd_run() tries another node */
+        session_end(LIST_ITEM(it, struct session, link), st);
     }
     return NULL;
 }

@@ -21,7 +21,7 @@ from pathlib import Path
 from cluster import Cluster
 from interfaces.libraries import (LIBRARY, Call, Failure, Pointer, Postgres, Sherd, must, options, pq, sdk, statements,
                                   threads_that_take_signals)
-from server import await_that, run_cases
+from server import Server, await_that, run_cases
 
 ROOT = Path(__file__).resolve().parents[3]
 
@@ -324,6 +324,16 @@ def a_rollback_does_not_hide_a_lost_lock(cluster):
             assert db.run("SELECT 1").error[0] == "57P01"
 
 
+def a_stopping_node_asks_for_a_retry(_):
+    with Server() as s, ThreadPoolExecutor(1) as thread:
+        at = f"127.0.0.1:{s.start().ports['grpc']}"
+        with Sherd(endpoints=at) as db, Sherd(endpoints=at) as other:
+            told = thread.submit(db.run, "BEGIN; SELECT pg_sleep(100)")
+            await_that(lambda: other.rows("SELECT FROM pg_stat_activity WHERE wait_event = 'PgSleep'"), "it runs", 60)
+            s.stop()
+            assert (told.result().error[0], db.failure.kind) == ("57P01", 3), (db.failure, db.failure.kind)  # SHERD_ERROR_UNAVAILABLE
+
+
 def a_live_session_does_not_expire(cluster):
     with connect(cluster) as db:
         db.rows("BEGIN; SELECT pg_advisory_lock(9)")
@@ -351,6 +361,7 @@ def main():
     cases = [the_manual_runs, urls, quoting, results_that_are_left, batches, calls_that_do_not_block, a_pool_resets_its_sessions,
              preparing_begins_no_transaction, every_setting_is_restored, a_pool_prepares_anew, a_rollback_does_not_hide_a_lost_lock,
              *[a_state_too_large_to_report_is_reset] * ("--long" in sys.argv), a_listener_whose_connection_broke_on_one_side,
+             a_stopping_node_asks_for_a_retry,
              threads_share_a_pool, forks, a_role_that_cannot_be_restored, *[a_live_session_does_not_expire] * ("--long" in sys.argv),
              only_committed_temporary_tables_are_missed, a_drained_node_is_left_unless_state_would_be_lost,
              a_listener_with_a_lock_misses_nothing_after_its_error, a_listener_fails_over_to_a_discovered_node]
