@@ -138,6 +138,17 @@ def a_dump_loads(s):
     expect(shell(s, "-d", "again", "-c", rows) == shell(s, "-c", rows), "other rows")
 
 
+def a_lost_export_ends_a_script(s):
+    query = "SELECT repeat('x', 1000) FROM generate_series(1, 2000)"
+    copy = f"COPY ({query}) TO STDOUT"
+    for export in (query + r" \g |exit %d", copy + r" \g |exit %d", f"\\o |exit %d\n{query};", rf"\copy ({query}) to program 'exit %d'"):
+        for status, code in (0, 0), (1, 3):
+            said = shell(s, "-v", "ON_ERROR_STOP=1", text=export % status + "\n\\echo went on", code=code)
+            expect(("went on" in said) == (code == 0), said)
+    r = run(s, "bash", "-o", "pipefail", "-c", '"$@" | true', "bash", SHERD, "sql", url(s, "grpc"), "-c", copy)
+    expect(r.returncode == 1 and "Broken pipe" in r.stderr, r.stderr)
+
+
 def mistakes_are_told(s):
     for script, said in ((r"\copy orchard", "FROM or TO"), (r"\copy orchard to /dev/full", "to its end"),
                          (r"\copy orchard (id) from program 'echo 77; exit 4'", "exit code 4"),
@@ -492,7 +503,7 @@ def main():
             a_lost_wait_for_a_lock_ends_a_script, a_lost_node_ends_a_script, objects_are_described_as_in_psql,
             all_of_psql_is_known, programs_do_not_run_in_dumps_or_rehearsals, notifications_are_printed,
             a_refused_statement_commits_nothing, letters_are_not_held_back_for_accents,
-            the_prompt_survives_what_ends_a_script, the_user_comes_from_the_environment)
+            the_prompt_survives_what_ends_a_script, the_user_comes_from_the_environment, a_lost_export_ends_a_script)
             if f.__name__ in sys.argv[1:] or not sys.argv[1:]])
 
 
