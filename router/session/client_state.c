@@ -74,6 +74,12 @@ static char *assignment(struct arena *a, enum turn turn, const char *name, const
     return arena_printf(a, "SET %s TO E%s", quoted(a, name, '"'), quoted(a, value, '\''));
 }
 
+/* The stored default may differ for the next session, so a SET counts even if it changed nothing. */
+static bool may_repeat_default(const struct session_setting *v)
+{
+    return v->was_set && v->is_stored && !setting_needs_superuser(v->name);
+}
+
 static void list_restoring(struct session *s, struct arena *a, Sherd__V1__SessionState *out)
 {
     out->restore = ARENA_ARRAY(a, char *, HASH_COUNT(s->settings) + HASH_COUNT(s->notify.channels));
@@ -84,7 +90,7 @@ static void list_restoring(struct session *s, struct arena *a, Sherd__V1__Sessio
         for (const struct session_setting *v = s->settings; v != NULL; v = v->hh.next) {
             const char *value = committed_value(s, v);
             /* A custom setting still exists after RESET, and a new authorization clears the role. */
-            bool is_needed = !text_is_same(value, v->start) ||
+            bool is_needed = !text_is_same(value, v->start) || may_repeat_default(v) ||
                              (value == NULL ? setting_find(v->name) == NULL : turn == TURN_ROLE);
             if (!v->is_absent && is_needed && turn_of(s, v->name) == turn) {
                 out->restore[out->n_restore++] = assignment(a, turn, v->name, value);
@@ -162,6 +168,7 @@ static uint64_t digest_of_state(const struct session *s, const Sherd__V1__Sessio
     }
     for (const struct session_setting *v = s->settings; v != NULL; v = v->hh.next) {
         digest = mix(mix(mix(mix(digest, v->name), v->value), v->start), committed_value(s, v));
+        digest ^= may_repeat_default(v) ? mix(digest, "set") : 0;
     }
     for (const struct listening *l = s->notify.channels; l != NULL; l = l->hh.next) {
         digest = mix(digest, l->channel);

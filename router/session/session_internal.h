@@ -42,6 +42,7 @@ struct session_setting {
     char *kept;     /* what it is after a commit: `value`, but for SET LOCAL */
     char *start;    /* what the connection asked for */
     bool is_stored; /* or what ALTER SYSTEM, DATABASE or ROLE did */
+    bool was_set;   /* A SET has chosen a value, possibly `start`. RESET does not clear this. */
     bool is_absent; /* It does not exist (yet) for the try or the replay step that runs. */
     UT_hash_handle hh;
 };

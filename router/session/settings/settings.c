@@ -622,6 +622,7 @@ static struct status *set_value(struct session *s, const char *name, const char 
     bool is_other = !text_is_same(v->value, checked);
     mem_free(v->value);
     v->value = checked;
+    v->was_set |= value != NULL && scope == SET_IN_TXN;
     if (scope != SET_LOCAL_TO_TXN) {
         mem_free(v->kept);
         v->kept = mem_strdup_or_null(checked);

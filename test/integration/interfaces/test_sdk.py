@@ -278,6 +278,16 @@ def forks(cluster):
     in_child(lambda: connect(cluster).value("SELECT 1") == "1")
 
 
+def a_set_outlasts_a_changed_default(cluster):
+    with connect(cluster) as admin:
+        admin.rows("ALTER ROLE sherd SET app.tenant = 'a'")
+        with connect(cluster) as db:
+            db.rows("SET app.tenant = 'a'")
+            admin.rows("ALTER ROLE sherd RESET app.tenant")
+            terminate(admin, db)
+            assert db.value("SHOW app.tenant") == "a"
+
+
 def a_role_that_cannot_be_restored(cluster):
     with connect(cluster) as admin, connect(cluster) as db:
         db.rows("CREATE ROLE gone; SET ROLE gone")
@@ -362,6 +372,7 @@ def main():
              preparing_begins_no_transaction, every_setting_is_restored, a_pool_prepares_anew, a_rollback_does_not_hide_a_lost_lock,
              *[a_state_too_large_to_report_is_reset] * ("--long" in sys.argv), a_listener_whose_connection_broke_on_one_side,
              a_stopping_node_asks_for_a_retry,
+             a_set_outlasts_a_changed_default,
              threads_share_a_pool, forks, a_role_that_cannot_be_restored, *[a_live_session_does_not_expire] * ("--long" in sys.argv),
              only_committed_temporary_tables_are_missed, a_drained_node_is_left_unless_state_would_be_lost,
              a_listener_with_a_lock_misses_nothing_after_its_error, a_listener_fails_over_to_a_discovered_node]
