@@ -1,7 +1,9 @@
 /* Where descriptors store SQL text, and where ids stand in such a text. See definition.h. */
 #include "definition.h"
 
+#include <ctype.h>
 #include <stdlib.h>
+#include <strings.h>
 
 #define DIGITS "0123456789"
 
@@ -169,6 +171,35 @@ static bool skip_prefix(const char **io_text, const char *prefix)
     return has_it;
 }
 
+/* A doubled quote continues the name or the literal. Returns NULL if it is not closed. */
+static const char *closing_quote(const char *open)
+{
+    const char *close = strchr(open + 1, *open);
+    while (close != NULL && close[1] == *open) {
+        close = strchr(close + 2, *open);
+    }
+    return close;
+}
+
+static bool is_word_byte(char c)
+{
+    return isalnum((unsigned char)c) || c == '_' || c == '$' || !isascii(c);
+}
+
+/* Whether `word` stands just before `at`, and is not the end of a longer word. */
+static bool follows(const char *sql, size_t at, const char *word)
+{
+    size_t n = strlen(word);
+    return at >= n && strncasecmp(sql + at - n, word, n) == 0 &&
+           (at == n || !is_word_byte(sql[at - n - 1]));
+}
+
+/* A user's function of the same name has its quoted id before it. */
+static bool follows_builtin(const char *sql, size_t at, const char *call)
+{
+    return follows(sql, at, call) && !text_ends_with(sql, at - strlen(call), "\".");
+}
+
 /* Whether the literal between the quotes at `open` and `close` holds ids, and of which class. */
 static bool is_id_literal(const char *sql, size_t open, size_t close, enum object_class *out)
 {
@@ -177,8 +208,8 @@ static bool is_id_literal(const char *sql, size_t open, size_t close, enum objec
         return false;
     }
     *out = OBJECT_RELATION;
-    if (text_ends_with(sql, open, "nextval(") || text_ends_with(sql, open, "currval(") ||
-        text_ends_with(sql, open, "setval(")) {
+    if (follows_builtin(sql, open, "nextval(") || follows_builtin(sql, open, "currval(") ||
+        follows_builtin(sql, open, "setval(")) {
         return true; /* Earlier releases wrote an id here with any cast, or with none. */
     }
     if (!skip_prefix(&cast, "::")) {
@@ -216,31 +247,77 @@ static bool next_in_list(struct id_scanner *s, struct id_token *out)
     return true;
 }
 
-/* Whether the quoted name between `open` and `close` stands for a type, a routine or an extension. */
-static bool is_id_name(const char *open, const char *close, struct id_token *out)
+/* The position after the parenthesis that encloses `at`, or 0. */
+static size_t group_start(const char *sql, size_t at)
 {
-    if (open[1] != '#') {
+    char quote = '\0';
+    for (int depth = 0; at > 0; at--) {
+        char c = sql[at - 1];
+        if (c == quote) {
+            quote = '\0';
+        } else if (quote == '\0' && (c == '"' || c == '\'')) {
+            quote = c;
+        } else if (quote == '\0') {
+            depth += (c == ')') - (c == '(');
+        }
+        if (depth < 0) {
+            break;
+        }
+    }
+    return at;
+}
+
+/* Whether a name at `at` is that of a type or a collation. Stored texts come from the deparser, which writes
+ * single spaces, and keywords in upper case. */
+static bool is_place_of_type(const char *sql, size_t at)
+{
+    if (text_ends_with(sql, at, "::") || follows(sql, at, "COLLATE ")) {
+        return true;
+    }
+    size_t start = at >= 2 && sql[at - 1] == ' ' ? group_start(sql, at) : 0;
+    if (start > 0 && follows(sql, at, "RETURNING ")) {
+        return true;
+    }
+    const char *group = sql + start;
+    if (start == 0 || skip_prefix(&group, "SELECT ") || skip_prefix(&group, "WITH ")) {
+        return false;
+    }
+    if (follows(sql, at, "AS ")) {
+        return follows(sql, start, "CAST(") || follows(sql, start, "xmlserialize(");
+    }
+    char last = sql[at - 2]; /* In the definition of a column, the type follows a name. */
+    return last == '"' || (is_word_byte(last) && !isupper((unsigned char)last));
+}
+
+static bool is_called(const char *name)
+{
+    const char *close = *name == '"' ? closing_quote(name) : NULL;
+    while (is_word_byte(*name)) {
+        name++;
+    }
+    return (close != NULL ? close[1] : *name) == '(';
+}
+
+/* Whether the quoted name between `open` and `close` stands for a type, a routine or an extension. A column,
+ * a table or an alias may be spelled like an id, so its place in the text decides. */
+static bool is_id_name(const char *sql, const char *open, const char *close, struct id_token *out)
+{
+    size_t at = (size_t)(open - sql);
+    if (open[1] != '#' || text_ends_with(sql, at, ".")) {
         return false;
     }
     *out = number_token(OBJECT_TYPE, open + 2);
-    if (out->text.len > 0) {
-        bool is_call = !type_is_user(out->oid) && close[1] == '.';
-        out->class = is_call ? OBJECT_ROUTINE : OBJECT_TYPE;
-        return open + 2 + out->text.len == close && (is_call || type_is_user(out->oid));
+    if (open + 2 + out->text.len == close) {
+        if (type_is_user(out->oid)) {
+            return close[1] == '(' || is_place_of_type(sql, at);
+        }
+        out->class = OBJECT_ROUTINE;
+        return close[1] == '.' && (follows(sql, at, "OPERATOR(") || is_called(close + 2));
     }
     *out = (struct id_token){OBJECT_EXTENSION, slice_make(open + 2, (size_t)(close - open - 2)), 0,
                              false};
-    return close[1] == '.';
-}
-
-/* A doubled quote continues the name or the literal. Returns NULL if it is not closed. */
-static const char *closing_quote(const char *open)
-{
-    const char *close = strchr(open + 1, *open);
-    while (close != NULL && close[1] == *open) {
-        close = strchr(close + 2, *open);
-    }
-    return close;
+    return close[1] == '.' &&
+           (follows(sql, at, "OPERATOR(") || is_called(close + 2) || is_place_of_type(sql, at));
 }
 
 bool id_scanner_next(struct id_scanner *s, struct id_token *out)
@@ -257,7 +334,7 @@ bool id_scanner_next(struct id_scanner *s, struct id_token *out)
         size_t first = (size_t)(open - s->sql);
         size_t last = (size_t)(close - s->sql);
         s->at = last + 1;
-        if (*open == '"' && is_id_name(open, close, out)) {
+        if (*open == '"' && is_id_name(s->sql, open, close, out)) {
             return true;
         }
         if (*open == '\'' && is_id_literal(s->sql, first, last, &s->class)) {

@@ -2,6 +2,7 @@
 #include "extension.h"
 
 #include "base/scoped.h"
+#include "definition.h"
 #include "name_uses.h"
 #include "names.h"
 
@@ -110,17 +111,16 @@ const char *extension_prefix(const struct plan_env *env, struct arena *a, uint32
 
 const char *extensions_shown(const struct plan_env *env, struct arena *a, const char *sql)
 {
-    for (enum extension e = 1; e < EXTENSION_END && strstr(sql, "\"#") != NULL; e++) {
-        SCOPED_BUF(b);
-        const char *token = arena_printf(a, "\"#%s\".", extension_def(e)->name), *from = sql;
-        for (const char *p; (p = strstr(from, token)) != NULL; from = p + strlen(token)) {
-            buf_printf(&b, "%.*s%s", (int)(p - from), from,
+    SCOPED_BUF(b);
+    struct id_scanner scanner = {.sql = sql};
+    for (struct id_token token; id_scanner_next(&scanner, &token);) {
+        const char *name = (const char *)token.text.data;
+        enum extension e = extension_named(arena_strndup(a, name, token.text.len));
+        if (e != EXTENSION_NONE) {
+            buf_printf(&b, "%.*s%s", (int)(name - strlen("\"#") - sql), sql,
                        extension_prefix(env, a, extension_def(e)->first));
-        }
-        if (from != sql) {
-            buf_printf(&b, "%s", from);
-            sql = arena_strndup(a, b.data, b.len);
+            sql = name + token.text.len + strlen("\".");
         }
     }
-    return sql;
+    return b.len == 0 ? sql : arena_printf(a, "%.*s%s", (int)b.len, (const char *)b.data, sql);
 }

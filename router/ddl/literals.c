@@ -114,6 +114,13 @@ static struct status *refuse_attribute(const struct literal *call)
                        "Write %.*s(value).", len, (const char *)call->text.data);
 }
 
+/* The name of a user's function or schema may begin with # too. */
+static bool is_bound(const char *call, uint32_t routine)
+{
+    return strncmp(call, "\"#", 2) == 0 && *identifier_end(call) == '.' &&
+           (extension_of(routine) != EXTENSION_NONE || strtoul(call + 2, NULL, 10) == routine);
+}
+
 struct status *literals_rewrite(struct ddl *d, struct literals *found, int shift, literal_fn fn,
                                 void *ctx, char **io_sql)
 {
@@ -126,7 +133,7 @@ struct status *literals_rewrite(struct ddl *d, struct literals *found, int shift
     for (int i = 0; i < found->n && st == NULL; i++) {
         const char *at = *io_sql + found->v[i].location - shift, *text = NULL;
         if (found->v[i].routine != 0) {
-            if (at >= from && at < end && strncmp(at, "\"#", 2) != 0 && (i == 0 || by_place(&found->v[i - 1], &found->v[i]) != 0)) {
+            if (at >= from && at < end && !is_bound(at, found->v[i].routine) && (i == 0 || by_place(&found->v[i - 1], &found->v[i]) != 0)) {
                 buf_put(&b, from, (size_t)(at - from));
                 const Sherd__V1__RoutineDesc *r = catalog_routine_by_id(d->catalog, found->v[i].routine);
                 bool is_operator = r != NULL && r->operator_desc != NULL;

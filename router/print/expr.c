@@ -369,10 +369,10 @@ static struct term collate(struct printer *p, const PgQuery__CollateClause *c)
 {
     struct term t = term_typed(p, print_term(p, c->arg), TYPE_TEXT);
     size_t skip = c->n_collname > 1 && strcmp(node_string(c->collname[0]), "pg_catalog") == 0;
-    const char *name =
-        types_shown(p->env, p->a, put_names(p, c->collname + skip, c->n_collname - skip, "."));
+    const char *name = put_names(p, c->collname + skip, c->n_collname - skip, ".");
+    const char *clause = types_shown(p->env, p->a, put(p, "COLLATE %s", name));
     return term_operation(p, TERM_OPEN, t.type,
-                          put(p, "%s COLLATE %s", term_inside(p, t, TERM_OPEN, true), name));
+                          put(p, "%s %s", term_inside(p, t, TERM_OPEN, true), clause));
 }
 
 static struct term noted(struct printer *p, const PgQuery__Node *n, const struct trace_note *note)

@@ -3,11 +3,11 @@
 #include "print.h"
 
 #include "analyze/analyze.h"
+#include "base/scoped.h"
 #include "catalog/collation.h"
+#include "catalog/definition.h"
 #include "catalog/extension.h"
 #include "catalog/routine.h"
-
-#include <stdlib.h>
 
 bool type_name_put(const struct plan_env *env, type_oid type, struct buf *out)
 {
@@ -55,12 +55,14 @@ const char *types_shown(const struct plan_env *env, struct arena *a, const char 
     sql = extensions_shown(env, a, sql);
     struct buf b = {0};
     const char *from = sql;
-    for (const char *p = strstr(sql, "\"#"); p != NULL; p = strstr(p + 1, "\"#")) {
-        char *end;
-        type_oid oid = (type_oid)strtoul(p + 2, &end, 10);
-        if (*end != '"') {
+    struct id_scanner scanner = {.sql = sql};
+    for (struct id_token token; id_scanner_next(&scanner, &token);) {
+        if (scanner.list_end != 0) {
             continue;
         }
+        const char *p = (const char *)token.text.data - strlen("\"#");
+        const char *end = (const char *)token.text.data + token.text.len;
+        type_oid oid = token.oid;
         const Sherd__V1__RoutineDesc *d = end[1] == '.' ? catalog_routine_by_id(env->catalog, oid) : NULL;
         if (d != NULL) {
             buf_put(&b, from, (size_t)(p - from));
@@ -87,33 +89,51 @@ const char *types_shown(const struct plan_env *env, struct arena *a, const char 
     return text;
 }
 
+/* The type of the literal of ids that ends before `cast`. 0 if it has no such cast. */
+static type_oid literal_type(const char *cast)
+{
+    cast += strspn(cast, ":");
+    cast += slice_has_prefix(slice_str(cast), slice_str("pg_catalog.")) ? strlen("pg_catalog.") : 0;
+    size_t len = strspn(cast, "abcdefghijklmnopqrstuvwxyz");
+    const struct type_info *type = type_find_name(slice_make(cast, len));
+    if (type == NULL || !type_names_object(type->oid)) {
+        return 0;
+    }
+    return cast[len] == '[' ? type_array(type->oid) : type->oid;
+}
+
+static const char *names_of_ids(const struct plan_env *env, struct arena *a, type_oid type,
+                                const char *ids)
+{
+    SCOPED_BUF(names);
+    struct datum value;
+    struct relation r;
+    if (status_consume(type_input(a, NULL, type, -1, slice_str(ids), &value))) {
+        return ids;
+    }
+    if (type == TYPE_REGCLASS &&
+        relation_by_oid(env->catalog, env->database_id, (uint32_t)value.i, a, &r)) {
+        return relation_text(env, a, &r); /* This needs no session. */
+    }
+    type_output(env->io, type, &value, &names);
+    return arena_strndup(a, names.data, names.len);
+}
+
 const char *expr_shown(const struct plan_env *env, struct arena *a, const char *sql)
 {
-    static const char cast[] = "'::regclass";
-    sql = types_shown(env, a, sql);
-    struct buf b = {0};
-    const char *from = sql;
-    for (const char *p = strchr(sql, '\''); p != NULL; p = strchr(p + 1, '\'')) {
-        char *end;
-        uint64_t id = strtoull(p + 1, &end, 10);
-        if (end == p + 1 || strncmp(end, cast, sizeof(cast) - 1) != 0) {
-            continue;
+    SCOPED_BUF(b);
+    struct id_scanner scanner = {.sql = types_shown(env, a, sql)};
+    const char *from = scanner.sql;
+    for (struct id_token token; id_scanner_next(&scanner, &token);) {
+        const char *close = scanner.sql + scanner.list_end;
+        type_oid type = close > from ? literal_type(close + 1) : 0;
+        const char *open = type != 0 ? memrchr(from, '\'', (size_t)(close - from)) : NULL;
+        if (open != NULL) {
+            const char *ids = arena_strndup(a, open + 1, (size_t)(close - open - 1));
+            buf_printf(&b, "%.*s%s", (int)(open - from), from,
+                       quote_literal(a, names_of_ids(env, a, type, ids)));
+            from = close + 1;
         }
-        const Sherd__V1__SequenceDesc *q = catalog_sequence_by_id(env->catalog, id);
-        if (q != NULL) {
-            struct relation r = {.sequence = q};
-            buf_put(&b, from, (size_t)(p - from));
-            buf_printf(&b, "%s", quote_literal(a, relation_text(env, a, &r)));
-            from = end + 1;
-        }
-        p = end;
     }
-    if (from == sql) {
-        buf_deinit(&b);
-        return sql;
-    }
-    buf_printf(&b, "%s", from);
-    char *text = arena_strndup(a, b.data, b.len);
-    buf_deinit(&b);
-    return text;
+    return b.len == 0 ? from : arena_printf(a, "%.*s%s", (int)b.len, (const char *)b.data, from);
 }
