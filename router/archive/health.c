@@ -79,7 +79,7 @@ static struct status *find_last(struct fiber *f, struct router *r, struct place 
 }
 
 struct status *health_verify(struct fiber *f, struct router *r, const char *url,
-                             struct verification *v)
+                             struct verification *v, struct session *session)
 {
     SCOPED_ARENA(a);
     struct place *p;
@@ -91,7 +91,7 @@ struct status *health_verify(struct fiber *f, struct router *r, const char *url,
         st = find_last(f, r, p, name, v);
     }
     if (st == NULL && (!v->is_quick || v->reads_newest)) {
-        st = verify_definitions(f, r, p, v);
+        st = verify_definitions(f, r, p, v, session);
     }
     bool has_verdict = st == NULL ? !v->is_quick || v->reads_newest : archive_is_damage(st);
     if (name == NULL || !has_verdict) {
@@ -126,7 +126,7 @@ static struct status *run_verification(struct fiber *f, struct active_job *job)
                              .reads_chain = x->damaged_chain,
                              .pace = pace,
                              .ctx = &(struct pacing){r, x->rate_mb}};
-    struct status *st = health_verify(f, r, x->url, &v);
+    struct status *st = health_verify(f, r, x->url, &v, NULL);
     if (st != NULL && !archive_is_damage(st) && !r->is_closing) {
         LOGW("backup", "could not verify \"%s\": %s", x->url, st->message);
         metric_add(r->archiver->m_failures, 1);

@@ -12,7 +12,7 @@
 
 /* VERIFY ARCHIVE. The verdict is recorded for the archive that writes to that URL, if there is one. */
 struct status *health_verify(struct fiber *f, struct router *r, const char *url,
-                             struct verification *v) STATUS_MUST_CHECK;
+                             struct verification *v, struct session *session) STATUS_MUST_CHECK;
 /* Records a verdict in the archive of that name. `damage` is NULL if none was found. */
 struct status *health_record(struct fiber *f, struct router *r, const char *name,
                              const struct verification *v,

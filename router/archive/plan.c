@@ -6,6 +6,7 @@
 #include "analyze/analyze.h"
 
 #include "base/buggify.h"
+#include "base/log.h"
 #include "base/order.h"
 #include "base/turn.h"
 #include "ddl/index/index_sharding.h"
@@ -330,8 +331,9 @@ static void need_role(struct planning *p, struct object *o)
     o->role->name = name;
     o->role->oid = o->id;
     o->role->is_limited = o->is_taken = true;
-    plan_notice(p, "role \"%s\" is created, without login or memberships",
-                   name);
+    if (p->wish->level != LEVEL_WHOLE) {
+        plan_notice(p, "role \"%s\" is created, without login or memberships", name);
+    }
 }
 
 static struct status *see_role(void *ctx, uint32_t *id, bool is_own)
@@ -491,10 +493,13 @@ static struct status *renumber(void *ctx, uint32_t *io_id, bool is_own)
     } else if (*io_id >= OID_FIRST_OF_USERS && o != NULL && p->wish->level == LEVEL_TABLE) {
         return status_sql(INVALID, "2BP01", "\"%s\" cannot be restored without \"%s\"", p->at->name,
                           o->name);
-    } else if (*io_id >= OID_FIRST_OF_USERS && !p->wish->is_dry) { /* it named nothing there, and must not here */
+    } else if (*io_id >= OID_FIRST_OF_USERS) { /* it named nothing there, and must not here */
         plan_tell(p, status_sql(INVALID, "01000",
                                 "%s \"%s\" refers to object %u, which did not exist at that time",
                                 p->at->message->descriptor->short_name, p->at->name, *io_id));
+        if (p->wish->is_dry) {
+            return NULL;
+        }
         TRY(p->spare_ids == 0 ? type_ids_take(p->d, RANGE_CODES, &p->spare_ids) : NULL);
         *io_id = with_code_of(*io_id, p->spare_ids);
     }
@@ -661,6 +666,7 @@ static struct status *plan_objects(struct ddl *d, const struct restore_wish *wis
     TRY(wish->level == LEVEL_TABLE  ? choose_tables(p)
         : wish->level == LEVEL_ROLE ? choose_roles(p)
                                     : choose_databases(p));
+    TRY(wish->level == LEVEL_CLUSTER ? check_role_cycles(p) : NULL);
     TRY(cut_tables(p));
     TRY(choose_rest(p));
     TRY(renumber_all(p));
@@ -686,7 +692,8 @@ struct status *restore_plan_trial(struct fiber *f, struct job_run *run, const st
     struct restore_wish wish = {.level = LEVEL_WHOLE,
                                 .manifest = chain->v[0],
                                 .manifest_name = chain->name,
-                                .moment = chain->moment};
+                                .moment = chain->moment,
+                                .job = run->active};
     return restore_plan(f, run, &wish);
 }
 
@@ -706,12 +713,22 @@ struct status *restore_plan_dry(struct ddl *d, const struct restore_wish *wish, 
 
 void plan_tell(const struct planning *p, struct status *notice)
 {
-    if (p->wish->template_job != NULL) {
-        job_notice(p->wish->template_job, notice);
-    } else if (p->wish->env == NULL) {
-        status_free(notice);
+    const struct restore_wish *w = p->wish;
+    struct session *session = w->env != NULL ? w->env->session : w->verifier;
+    if (w->level == LEVEL_WHOLE) { /* A verification that passes still names what a restore may lose. */
+        struct status *loss = notice;
+        notice = status_sql(INVALID, "01000", "in a restore of backup \"%s\", %s", w->manifest_name,
+                            loss->message);
+        notice = loss->hint != NULL ? status_hint(notice, "%s", loss->hint) : notice;
+        status_free(loss);
+        LOGW("backup", "%s", notice->message);
+    }
+    if (w->job != NULL) {
+        job_notice(w->job, notice);
+    } else if (session != NULL) {
+        session_notice(session, notice, notice_severity(notice));
     } else {
-        session_notice(p->wish->env->session, notice, notice_severity(notice));
+        status_free(notice);
     }
 }
 
@@ -732,7 +749,7 @@ struct status *template_plan(struct fiber *f, struct job_run *run)
                                 .manifest = m,
                                 .manifest_name = "",
                                 .moment = m->to,
-                                .template_job = job,
+                                .job = job,
                                 .pauses_jobs = x->options.pauses_jobs,
                                 .request = x,
                                 .is_branch = x->is_branch};

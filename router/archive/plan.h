@@ -22,12 +22,13 @@ struct restore_wish {
     const Sherd__V1__ArchiveManifest *manifest;
     const char *manifest_name;
     uint64_t moment;
-    struct active_job *template_job; /* collects the notices if no session asks */
+    struct active_job *job; /* collects the notices if no session asks */
     bool pauses_jobs;
     const struct template_request *request; /* of CREATE DATABASE; else NULL */
     bool is_branch;
     bool pauses_by_default; /* as pauses_jobs, but only where something is scheduled */
     bool is_of_other_cluster;
+    struct session *verifier; /* gets the warnings of a dry plan; or NULL */
     bool is_dry; /* see restore_plan_dry() */
 };
 
@@ -100,6 +101,7 @@ void delete_replaced(struct planning *p);
 
 /* Binds every role to its namesake, and takes them all if the statement asks for that. */
 void bind_roles(struct planning *p);
+struct status *check_role_cycles(const struct planning *p) STATUS_MUST_CHECK;
 struct status *choose_roles(struct planning *p) STATUS_MUST_CHECK;
 
 struct status *choose_tables(struct planning *p) STATUS_MUST_CHECK;

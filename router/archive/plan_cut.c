@@ -183,13 +183,34 @@ static struct status *detach_partitions(struct planning *p, Sherd__V1__TableDesc
     return invalidate_foreign_keys(p, t);
 }
 
+/* A backup of tables has the definitions of the other tables too, but these cannot be restored. */
+static void find_backed_up(const struct planning *p, struct id_map *out)
+{
+    EACH_OBJECT(o, p)
+    {
+        const struct object *up = o->has_rows ? o : NULL;
+        for (; up != NULL && up->kind == KIND_TABLE && id_map_get(out, up->id) == 0;
+             up = object_with(p, up->table->parent_id)) {
+            id_map_put(out, up->id, 1);
+        }
+    }
+}
+
 struct status *cut_tables(struct planning *p)
 {
+    bool has_others = p->wish->level == LEVEL_WHOLE && p->wish->manifest->scope->n_tables > 0;
+    struct id_map backed_up = {.a = p->d->a};
+    if (has_others) {
+        find_backed_up(p, &backed_up);
+    }
     EACH_OBJECT(o, p)
     {
         if (o->is_taken && o->kind == KIND_TABLE) {
             cut_missing(p, o->table);
-            TRY(is_partitioned_by_ids(o->table) ? detach_partitions(p, o->table) : NULL);
+            if (is_partitioned_by_ids(o->table) &&
+                (!has_others || id_map_get(&backed_up, o->id) != 0)) {
+                TRY(detach_partitions(p, o->table));
+            }
             TRY(turn_share(p->d->f));
         }
     }

@@ -59,6 +59,25 @@ static struct status *refuse_cycle(const struct planning *p, struct key_set *see
     return NULL;
 }
 
+struct status *check_role_cycles(const struct planning *p)
+{
+    struct key_set seen;
+    key_set_init(&seen, p->d->a);
+    EACH_OBJECT(o, p)
+    {
+        struct status *st =
+            o->kind == KIND_ROLE && o->is_taken ? refuse_cycle(p, &seen, o->name) : NULL;
+        if (st != NULL && p->wish->level == LEVEL_CLUSTER) { /* The data must come back anyway. */
+            plan_tell(p, status_hint(status_sql(INVALID, "01000", "%s", st->message),
+                                     "Revoke one of its memberships."));
+            status_free(st);
+            return NULL;
+        }
+        TRY(st);
+    }
+    return NULL;
+}
+
 /* A membership is stored with the member. */
 static void tell_of_memberships(const struct planning *p, const struct object *member)
 {
@@ -97,8 +116,7 @@ struct status *choose_roles(struct planning *p)
         }
         take_role(p, o);
     }
-    struct key_set seen;
-    key_set_init(&seen, p->d->a);
+    TRY(check_role_cycles(p));
     EACH_OBJECT(o, p)
     {
         if (o->kind == KIND_DATABASE) { /* for ALTER ROLE ... IN DATABASE */
@@ -108,9 +126,7 @@ struct status *choose_roles(struct planning *p)
                 id_map_put(&p->ids, o->id, here->id);
                 ddl_compare(p->d, key_id4(p->d, "db/", here->id));
             }
-        } else if (o->kind == KIND_ROLE && o->is_taken) {
-            TRY(refuse_cycle(p, &seen, o->name));
-        } else if (o->kind == KIND_ROLE) {
+        } else if (o->kind == KIND_ROLE && !o->is_taken) {
             tell_of_memberships(p, o);
         }
     }

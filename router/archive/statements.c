@@ -225,7 +225,7 @@ static struct status *verify(struct ddl *d, const struct statement *s)
     const char *url;
     struct verification v = {.is_quick = s->c.is_quick};
     TRY(find_url(d, &s->c, &url));
-    TRY(health_verify(d->f, d->router, url, &v));
+    TRY(health_verify(d->f, d->router, url, &v, s->env.session));
     archive_notice(s->env.session, "backups: %d; their %" PRIu64 " bytes of rows are %s", v.count,
                    v.bytes, s->c.is_quick ? "there" : "whole");
     return NULL;

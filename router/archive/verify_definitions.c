@@ -10,7 +10,12 @@
 #include "catalog/extensions/reference_systems.h"
 #include "sql/spatial/reference.h"
 
-enum { PACE_BYTES = 1 << 20 };
+enum { PACE_BYTES = 1 << 20, KEYS_BYTES_MAX = 32 << 20 };
+
+struct checked_index {
+    struct entries *entries; /* NULL if they cannot be computed here */
+    bool compares_keys;
+};
 
 struct rehearsal {
     struct ddl d; /* Its catalog is what the restore would publish. */
@@ -19,7 +24,8 @@ struct rehearsal {
     struct chain chain;
     const struct verification *options;
     const struct object *systems; /* spatial_ref_sys for the table that is being checked, or NULL */
-    struct key_set srids;         /* by table id and SRID: the index of a row that has been read */
+    bool lacks_system;    /* The last index has asked for a row that the backup does not have. */
+    struct key_set srids; /* by table id and SRID: the index of a row that has been read */
     struct {
         struct datum *v;
         int n, cap;
@@ -70,6 +76,10 @@ static struct status *read_system(void *ctx, const struct func_def *f, const str
     if (f != &spatial_reference_function) {
         return status_new(UNSUPPORTED, "%s() cannot be used in this place", f->name);
     }
+    if (!x->systems->has_rows) {
+        x->lacks_system = true;
+        return status_new(NOT_FOUND, "the backup lacks " REFERENCE_TABLE);
+    }
     struct slice key = slice_str(arena_printf(a, "%u %" PRId64, x->systems->id, args->i));
     int *index = key_set_find(&x->srids, key);
     if (index == NULL) {
@@ -91,8 +101,7 @@ static void find_systems(struct rehearsal *x, const struct object *table)
                      : NULL;
 }
 
-/* False if the index may need rows of spatial_ref_sys that only a restore can give it: a backup of tables
- * may lack them, and a user's function reads them through a session. */
+/* A user's function may read spatial_ref_sys through a session, which only a restore can give it. */
 static bool can_compute(const struct rehearsal *x, const Sherd__V1__TableDesc *t,
                         const Sherd__V1__IndexDesc *ix)
 {
@@ -100,7 +109,7 @@ static bool can_compute(const struct rehearsal *x, const Sherd__V1__TableDesc *t
     for (size_t i = 0; i < ix->n_columns; i++) {
         calls_routine |= text_calls_routine(t->columns[ix->columns[i]->ordinal]->generated_sql);
     }
-    return x->systems == NULL || (x->systems->has_rows && !calls_routine);
+    return x->systems == NULL || !calls_routine;
 }
 
 /* ---- indexes ---- */
@@ -121,18 +130,61 @@ static struct status *judge(const struct rehearsal *x, const struct entries *e, 
         object_with(&x->plan, e->t->database_id)->name);
 }
 
+static void warn_unchecked(const struct rehearsal *x, const struct entries *e, const char *reason)
+{
+    struct status *warning = status_sql(INVALID, "01000",
+                                        "index \"%s\" of table \"%s\" in database \"%s\" might be "
+                                        "left out; it was not verified, because %s",
+                                        e->t->indexes[1]->name, e->t->name,
+                                        object_with(&x->plan, e->t->database_id)->name, reason);
+    plan_tell(
+        &x->plan,
+        status_hint(warning,
+                    "A trial restore of the database checks it: VERIFY ARCHIVE name RESTORE."));
+}
+
+/* `keys` has those of the earlier rows, for all unique indexes of the table. */
+static struct status *check_row(struct rehearsal *x, struct checked_index *ix, struct slice row,
+                                struct key_set *keys)
+{
+    struct entries *e = ix->entries;
+    TRY(entries_decode(e, row));
+    x->lacks_system = false;
+    struct status *st = entries_make(e);
+    if (st != NULL && x->lacks_system) {
+        warn_unchecked(x, e, st->message);
+        status_free(st);
+        ix->entries = NULL;
+        return NULL;
+    }
+    TRY(judge(x, e, st));
+    if (!ix->compares_keys || e->n == 0) {
+        return NULL;
+    }
+    if (arena_used(keys->a) > KEYS_BYTES_MAX || status_consume(arena_reserve(keys->a, 0))) {
+        warn_unchecked(x, e, "it has too many keys to look for duplicates in memory");
+        ix->compares_keys = false;
+    } else if (!key_set_add(keys, e->v[0].key, NULL)) {
+        return judge(x, e, status_new(INVALID, "two rows have the same key"));
+    }
+    return NULL;
+}
+
 static struct status *check_rows(struct rehearsal *x, const struct object *o,
-                                 struct entries *const *indexes, size_t count)
+                                 struct checked_index *indexes, size_t count)
 {
     SCOPED_ARENA(a);
+    SCOPED_ARENA(of_keys);
+    struct key_set keys;
+    key_set_init(&keys, of_keys);
     struct merge *rows = NULL;
     struct row_column *layout = NULL;
     const struct row_version *v = NULL;
     TRY(open_rows(x, a, o, &rows, &layout));
     for (size_t i = 0; i < count; i++) {
-        indexes[i]->layout = layout;
+        indexes[i].entries->layout = layout;
         if (x->systems != NULL) {
-            index_rows_evaluate_in(indexes[i]->expressions,
+            index_rows_evaluate_in(indexes[i].entries->expressions,
                                    (struct eval_ctx){.session_call = read_system, .ctx = x});
         }
     }
@@ -146,8 +198,7 @@ static struct status *check_rows(struct rehearsal *x, const struct object *o,
             return NULL;
         }
         for (size_t i = 0; i < count; i++) {
-            TRY(entries_decode(indexes[i], v->row));
-            TRY(judge(x, indexes[i], entries_make(indexes[i])));
+            TRY(indexes[i].entries != NULL ? check_row(x, &indexes[i], v->row, &keys) : NULL);
         }
     }
 }
@@ -160,14 +211,21 @@ static struct status *check_table(struct rehearsal *x, const struct object *o)
     if (t == NULL || object_with(&x->plan, t->database_id) == NULL) {
         return status_new(CORRUPT, "the descriptor of table \"%s\" cannot be used", o->name);
     }
-    struct entries **indexes = ARENA_ARRAY(a, struct entries *, t->n_indexes);
+    struct checked_index *indexes = ARENA_ARRAY(a, struct checked_index, t->n_indexes);
     size_t count = 0;
     find_systems(x, o);
     for (size_t i = 1; i < t->n_indexes; i++) {
-        if (index_is_computed(t, t->indexes[i])) {
-            struct status *st = entries_open_one(&d, t, t->indexes[i], &indexes[count]);
-            TRY(judge(x, indexes[count], st));
-            count += can_compute(x, t, t->indexes[i]);
+        Sherd__V1__IndexDesc *ix = t->indexes[i];
+        if (!ix->inverted && !index_is_computed(t, ix)) {
+            continue;
+        }
+        struct entries *e = NULL;
+        struct status *st = entries_open_one(&d, t, ix, &e);
+        TRY(judge(x, e, st));
+        if (can_compute(x, t, ix)) {
+            indexes[count++] = (struct checked_index){e, ix->unique};
+        } else {
+            warn_unchecked(x, e, "its functions may read " REFERENCE_TABLE);
         }
     }
     return count > 0 ? check_rows(x, o, indexes, count) : NULL;
@@ -192,10 +250,12 @@ static struct status *rehearse(struct rehearsal *x, struct restore_wish *wish)
 }
 
 static struct status *check_backup(struct fiber *f, struct router *r, struct place *p,
-                                   const char *name, const struct verification *v)
+                                   const char *name, const struct verification *v,
+                                   struct session *session)
 {
     SCOPED_ARENA(a);
-    struct restore_wish wish = {.level = LEVEL_WHOLE, .manifest_name = name, .is_dry = true};
+    struct restore_wish wish = {
+        .level = LEVEL_WHOLE, .manifest_name = name, .verifier = session, .is_dry = true};
     struct rehearsal x = {.d = {.f = f, .router = r, .a = a, .catalog = catalog_overlay(NULL)},
                           .place = p,
                           .chain.name = name,
@@ -210,14 +270,14 @@ static struct status *check_backup(struct fiber *f, struct router *r, struct pla
 }
 
 struct status *verify_definitions(struct fiber *f, struct router *r, struct place *p,
-                                  const struct verification *v)
+                                  const struct verification *v, struct session *session)
 {
     SCOPED_ARENA(a);
     struct backups l;
     TRY(backups_list(f, p, a, &l));
     for (int i = v->is_quick && l.n > 0 ? l.n - 1 : 0; i < l.n; i++) {
         if (i + 1 == l.n || l.v[i + 1].chain != l.v[i].chain) {
-            TRY(check_backup(f, r, p, l.v[i].name, v));
+            TRY(check_backup(f, r, p, l.v[i].name, v, session));
         }
     }
     return NULL;

@@ -40,7 +40,11 @@ def bad_indexes(a, b):
         CREATE INDEX near ON whole USING gist (ST_Transform(g, 3857));
         CREATE TABLE saved AS SELECT * FROM spatial_ref_sys WHERE srid = 3857""")
     query(b.connect(), f"VERIFY ARCHIVE {backup(db, 'DATABASE maps')}")
-    query(db, f"VERIFY ARCHIVE {backup(db, 'TABLE t')}")
+    expect_text(said(db, f"VERIFY ARCHIVE {backup(db, 'TABLE t')}"), "WARNING", 'index "north"', "not verified")
+    query(db, """CREATE FUNCTION f(int) RETURNS int IMMUTABLE RETURN $1; CREATE INDEX own ON plain (f(n));
+                 CREATE FUNCTION pg_temp.f(int) RETURNS int IMMUTABLE RETURN $1; CREATE INDEX brief ON plain (pg_temp.f(n))""")
+    expect_text(said(db, f"VERIFY ARCHIVE {backup(db, 'TABLE plain')}"), "WARNING", 'index "own"', 'index "brief"')
+    query(db, "DROP INDEX own, brief")
     query(db, "DELETE FROM spatial_ref_sys WHERE srid = 3857")
     url = backup(db, "DATABASE maps")
     refused(db, f"VERIFY ARCHIVE {url}", "55000", 'index "apart"', "3857")
@@ -74,6 +78,7 @@ def takeover(a, b):
     query(db, """INSERT INTO t SELECT 2, g FROM t; CREATE TABLE wide AS SELECT n, 'x' AS v FROM generate_series(1, 100) n;
                  CREATE UNIQUE INDEX plain ON wide (abs(n)); CREATE UNIQUE INDEX covering ON wide ((-n)) INCLUDE (v)""")
     url = backup(db, "DATABASE twice")
+    refused(db, f"VERIFY ARCHIVE {url}", "55000", 'index "east"', "same key")
     # The third batch is the last one of the table, so all its entries are written again.
     for point, what in ("SCHEMA_BUILT:3", "TABLE wide"), ("RESTORE_FENCED", "DATABASE twice"):
         b.stop()
@@ -94,6 +99,8 @@ def partitions_by_ids(a, b):
         CREATE TABLE note (t regclass REFERENCES log); INSERT INTO log VALUES ('note'); INSERT INTO note TABLE log""")
     url = backup(db, "DATABASE logs")
     refused(db, f"VERIFY ARCHIVE {url}", "0A000", "partitioned by ids")
+    query(db, f"VERIFY ARCHIVE {backup(db, 'TABLE note')}")
+    refused(db, f"VERIFY ARCHIVE {backup(db, 'TABLE log')}", "0A000", "partitioned by ids")
     expect_text(said(b.connect(), f"RESTORE DATABASE logs FROM {url}"), 'WARNING:  partition "rest"', "NOT VALID")
     query(b.connect("logs"), "CREATE TABLE fresh PARTITION OF log DEFAULT; INSERT INTO log TABLE rest; DROP TABLE rest;"
                              "ALTER TABLE note VALIDATE CONSTRAINT note_t_fkey")
@@ -118,6 +125,31 @@ def stored_ids(a, b):
     query(db, "DROP TABLE x; ALTER TABLE z RENAME TO x")
     query(db, f"RESTORE TABLE pair AS swapped FROM {url}")
     expect(one(db, "SELECT count(*) FROM swapped") == 2, "two keys have become one")
+
+
+def names_like_ids(a, b):
+    """Stored SQL has ids such as "#20001". Restores and dumps translate those, and nothing that only looks like one."""
+    db = database(a, "hashes", """
+        CREATE EXTENSION citext; CREATE TYPE mood AS ENUM ('ok'); CREATE DOMAIN word AS text; CREATE COLLATION own FROM "C";
+        CREATE TEXT SEARCH CONFIGURATION words (COPY = simple); CREATE SCHEMA "#20002"; CREATE SCHEMA "#s";
+        CREATE TABLE "#20002"."#20001" (a int, "#1140000011" int CHECK ("#1140000011" > 0));
+        CREATE INDEX ON "#20002"."#20001" (("#1140000011" + 1)); INSERT INTO "#20002"."#20001" VALUES (1, 2);
+        CREATE FUNCTION my_nextval(text) RETURNS text RETURN $1; CREATE FUNCTION "#s".nextval(text) RETURNS text RETURN $1;
+        CREATE FUNCTION "#1140000012"(int) RETURNS int RETURN $1; CREATE OPERATOR !! (RIGHTARG = int, FUNCTION = "#1140000012");
+        CREATE VIEW names AS SELECT "#20001".*, "#20001".a AS "#1140000013", (SELECT "#1140000011" AS "#1140000014"),
+            my_nextval('20000'), "#s".nextval('20000'), "#1140000012"(3) FROM "#20002"."#20001";
+        CREATE VIEW ids AS SELECT r.*, j.*, CAST('o' || lower('K') AS mood) AS c, word('(') COLLATE own AS w, !! 1 AS o,
+            JSON_VALUE('"ok"', '$' RETURNING mood), CAST('a' || ')' AS citext) AS t
+            FROM json_to_record('{"m": "ok"}') r (m mood, "N" mood[], x citext), JSON_TABLE('"ok"', '$' COLUMNS ("K" mood PATH '$')) j;
+        CREATE VIEW literals AS SELECT 'my_nextval'::regproc::text AS p, 'names'::regclass::text AS c, 'mood'::regtype::text AS t,
+            '{NULL,names,ids}'::regclass[]::text AS a, '"#s"'::regnamespace::text AS n, 'words'::regconfig::text AS w,
+            '"#citext".x' AS s, ids::text FROM ids""")
+    rows = "SELECT * FROM names, literals"
+    expect("WARNING" not in said(b.connect(), f"RESTORE DATABASE hashes FROM {backup(db, 'DATABASE hashes')}"), "a warning")
+    same(query(db, rows), query(b.connect("hashes"), rows))
+    same([], query(b.connect("hashes"), "SELECT * FROM sherd_check()"))
+    same(dump(a.ports["sql"], "hashes"), dump(b.ports["sql"], "hashes"))
+    same(query(db, "TABLE literals"), query(b.connect("hashes"), one(db, "SELECT pg_get_viewdef('literals')")))
 
 
 def replaced_database(a, _):
@@ -228,9 +260,16 @@ def roles(a, b):
     refused(db, f"RESTORE ROLE sherd FROM {url}", "55006")
     refused(db, f"RESTORE ROLES FROM {backup(db, 'DATABASE staff')}", "22023", "passwords")
 
+    query(db, "CREATE ROLE deputy IN ROLE sherd")
+    with Server(values=VALUES) as fresh:
+        conn = fresh.start().connect()
+        query(conn, "CREATE ROLE deputy ROLE sherd")
+        expect_text(said(conn, f"RESTORE CLUSTER FROM {backup(db, 'CLUSTER')}"), "WARNING", "member of itself")
+
 
 if __name__ == "__main__":
-    CASES = roles, stored_ids, replaced_database, extensions, statistics, children, past, partitions_by_ids, bad_indexes, takeover
+    CASES = (roles, stored_ids, names_like_ids, replaced_database, extensions, statistics, children, past, partitions_by_ids, bad_indexes,
+             takeover)
     with tempfile.TemporaryDirectory(prefix="sherd-test-") as ROOT:
         VALUES = {"backup.directories": f"[{ROOT}]"}
         with Server(values=VALUES) as source, Server(values=VALUES) as elsewhere:
