@@ -16,6 +16,8 @@
 #include "ddl/partition/partition.h"
 #include "ddl/table/statistics.h"
 #include "exec/write/exclusion.h"
+#include "router/trigger.h"
+#include "session/routine/triggers.h"
 
 /* ---- pg_namespace ---- */
 
@@ -68,6 +70,15 @@ static void put_options(struct row_maker *m, size_t n, char *const *options)
     }
 }
 
+/* The descriptor whose sharding is shown for t. */
+static const Sherd__V1__TableDesc *sharded_like(const struct exec *x, const Sherd__V1__TableDesc *t)
+{
+    const struct event_trigger_data *event =
+        x->env.session != NULL ? session_event_trigger(x->env.session) : NULL;
+    const Sherd__V1__TableDesc *next = event != NULL ? event->resharded : NULL;
+    return next != NULL && (t->id == next->id || t->colocate_with == next->id) ? next : t;
+}
+
 static void put_reloptions(struct row_maker *m, const Sherd__V1__TableDesc *t)
 {
     const char **v = ARENA_ARRAY(m->a, const char *, 3 + (t != NULL ? t->n_options : 0));
@@ -75,9 +86,9 @@ static void put_reloptions(struct row_maker *m, const Sherd__V1__TableDesc *t)
     for (; t != NULL && n < (int)t->n_options; n++) {
         v[n] = t->options[n];
     }
-    if (t != NULL && t->sharding == SHERD__V1__SHARDING__SHARDING_HASH) {
+    if (t != NULL && sharded_like(m->x, t)->sharding == SHERD__V1__SHARDING__SHARDING_HASH) {
         v[n++] = "sharding=hash";
-        v[n++] = arena_printf(m->a, "shards=%u", t->hash_buckets);
+        v[n++] = arena_printf(m->a, "shards=%u", sharded_like(m->x, t)->hash_buckets);
     } else if (t != NULL && t->sharding == SHERD__V1__SHARDING__SHARDING_REFERENCE) {
         v[n++] = "sharding=reference";
     }

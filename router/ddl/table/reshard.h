@@ -21,5 +21,9 @@ void rekey_descriptor(struct ddl *d, Sherd__V1__TableDesc *t, Sherd__V1__IndexDe
 /* Adds to the change: foreign keys follow the indexes of `old` to their new ids. */
 struct status *move_references(struct ddl *d, const Sherd__V1__TableDesc *old,
                                Sherd__V1__TableDesc *fresh) STATUS_MUST_CHECK;
+/* Checks the options of a resharding, and only sets the new sharding in t. */
+struct status *sharding_plan(struct ddl *d, Sherd__V1__TableDesc *t, size_t n,
+                             PgQuery__Node *const *options, bool is_reset,
+                             bool *out_is_dry) STATUS_MUST_CHECK;
 
 #endif

@@ -231,10 +231,10 @@ static struct status *check_change(struct ddl *d, const Sherd__V1__TableDesc *t,
                      "Use an ALTER TABLE with this one command, outside of a transaction block.");
 }
 
-struct status *sharding_alter(struct ddl *d, const Sherd__V1__TableDesc *old,
-                              Sherd__V1__TableDesc *t, size_t n, PgQuery__Node *const *options,
-                              bool is_reset)
+struct status *sharding_plan(struct ddl *d, Sherd__V1__TableDesc *t, size_t n,
+                             PgQuery__Node *const *options, bool is_reset, bool *out_is_dry)
 {
+    const Sherd__V1__TableDesc old = *t;
     struct wanted w = {.sharding = t->sharding};
     struct datum is_dry = datum_int(0);
     for (size_t i = 0; i < n; i++) {
@@ -250,9 +250,18 @@ struct status *sharding_alter(struct ddl *d, const Sherd__V1__TableDesc *old,
             t->hash_buckets = 0;
         }
     }
-    TRY(check_change(d, old, &w));
-    TRY(take_sharding(t, &w));
-    if (is_dry.i != 0) {
+    *out_is_dry = is_dry.i != 0;
+    TRY(check_change(d, &old, &w));
+    return take_sharding(t, &w);
+}
+
+struct status *sharding_alter(struct ddl *d, const Sherd__V1__TableDesc *old,
+                              Sherd__V1__TableDesc *t, size_t n, PgQuery__Node *const *options,
+                              bool is_reset)
+{
+    bool is_dry = false;
+    TRY(sharding_plan(d, t, n, options, is_reset, &is_dry));
+    if (is_dry) {
         return move_dry_run(d, old, t);
     }
     if (t->hash_buckets == old->hash_buckets) {

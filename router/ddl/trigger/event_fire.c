@@ -3,7 +3,9 @@
 
 #include "catalog/routine_call.h"
 #include "ddl/access/access.h"
+#include "ddl/table/reshard.h"
 #include "ddl/table/tuning.h"
+#include "exec/write/deferred.h"
 #include "jobs/progress.h"
 #include "stats/live_size.h"
 #include "txn/txn_uses.h"
@@ -82,13 +84,15 @@ static const Sherd__V1__TableDesc *online_table(struct ddl *d, const PgQuery__No
         const PgQuery__AlterTableCmd *c = n->alter_table_stmt->cmds[0]->alter_table_cmd;
         bool has_options = c->subtype == PG_QUERY__ALTER_TABLE_TYPE__AT_SetRelOptions ||
                            c->subtype == PG_QUERY__ALTER_TABLE_TYPE__AT_ResetRelOptions;
+        size_t placing = 0;
         for (size_t i = 0; has_options && i < c->def->list->n_items; i++) {
-            *out_is_resharding |= is_placement(c->def->list->items[i]->def_elem->defname);
+            placing += is_placement(c->def->list->items[i]->def_elem->defname);
         }
+        *out_is_resharding = placing > 0 && placing == c->def->list->n_items;
         bool adds_key = c->subtype == PG_QUERY__ALTER_TABLE_TYPE__AT_AddConstraint &&
                         c->def->constraint->contype == PG_QUERY__CONSTR_TYPE__CONSTR_PRIMARY &&
                         c->def->constraint->n_keys > 0;
-        rv = *out_is_resharding || adds_key ? n->alter_table_stmt->relation : NULL;
+        rv = placing > 0 || adds_key ? n->alter_table_stmt->relation : NULL;
     }
     const Sherd__V1__TableDesc *t =
         rv != NULL ? find_any_table(d, rv->schemaname, rv->relname) : NULL;
@@ -100,14 +104,15 @@ static bool moves_with(const Sherd__V1__TableDesc *t, uint32_t resharded_id)
     return t != NULL && (t->id == resharded_id || t->colocate_with == resharded_id);
 }
 
-/* Whether the triggers have taken a lock for which the cutover of a resharding would wait. */
+/* Whether the triggers have taken a lock for which the cutover of a resharding would wait, or have left a
+ * deferred check that could fail after it. */
 static bool blocks_cutover(struct ddl *d, uint32_t table_id)
 {
     bool blocks = schema_mark(d->schema) != 0 || schema_job(d->schema) != 0;
     struct table_uses uses = txn_uses(d->x->txn);
     for (int i = 0; i < uses.n; i++) {
         const Sherd__V1__TableDesc *t = catalog_table_by_id(d->catalog, uses.v[i].id);
-        blocks |= moves_with(t, table_id);
+        blocks |= moves_with(t, table_id) || deferred_has(d->x->deferred, uses.v[i].id);
         for (size_t k = 0; t != NULL && k < t->n_constraints; k++) {
             blocks |= moves_with(catalog_table_by_id(d->catalog, t->constraints[k]->ref_table_id),
                                  table_id);
@@ -144,10 +149,20 @@ static struct status *stay_online_if_safe(struct ddl *d, const PgQuery__Node *n)
         return NULL;
     }
     if (is_resharding) {
+        const PgQuery__AlterTableCmd *c = n->alter_table_stmt->cmds[0]->alter_table_cmd;
+        Sherd__V1__TableDesc next = *t;
+        struct reported_objects commands = {0};
+        bool is_dry = false;
+        d->x->is_last = true; /* for the check of co-located tables */
+        TRY(sharding_plan(d, &next, c->def->list->n_items, c->def->list->items,
+                          c->subtype == PG_QUERY__ALTER_TABLE_TYPE__AT_ResetRelOptions, &is_dry));
+        d->x->is_last = false;
         ddl_events_try(d);
-        TRY(ddl_events_end(d, n));
+        TRY(report_commands(d, n, &commands));
+        TRY(fire(d, (struct event_trigger_data){.event = "ddl_command_end",
+                                                .commands = &commands,
+                                                .resharded = is_dry ? NULL : &next}));
         d->events->has_ended = true;
-        d->has_rows = false; /* A further try does not fire them again. */
         d->x->is_last = !blocks_cutover(d, t->id);
     } else {
         d->x->is_last = !has_triggers(d, "ddl_command_start", d->events->tag) &&

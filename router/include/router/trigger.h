@@ -70,6 +70,8 @@ struct event_trigger_data {
     const struct reported_objects *dropped;  /* sql_drop */
     uint32_t rewritten_table;                /* table_rewrite */
     int rewrite_reason;
+    /* If ddl_command_end fires before a resharding: the table as it will be, for pg_class to show. */
+    const Sherd__V1__TableDesc *resharded;
 };
 
 static inline bool trigger_wants_result(const struct trigger_data *d)

@@ -62,7 +62,7 @@ def event_triggers(s):
     conn, user, mover = (s.connect("events") for _ in range(3))
     query(conn, """CREATE TABLE t (id int PRIMARY KEY) WITH (sharding = 'hash', shards = 2); INSERT INTO t SELECT generate_series(1, 200);
                    CREATE TABLE near (id int PRIMARY KEY) WITH (colocate_with = 't'); CREATE TABLE log (what text);
-                   CREATE TABLE big AS SELECT generate_series(1, 50000) id;
+                   CREATE TABLE big AS SELECT generate_series(1, 50000) id; CREATE TABLE late (id int UNIQUE INITIALLY DEFERRED);
                    CREATE FUNCTION note() RETURNS event_trigger LANGUAGE plpgsql AS $$ BEGIN
                        INSERT INTO log SELECT object_identity FROM pg_event_trigger_ddl_commands();
                        EXECUTE coalesce(current_setting('my.also', true), 'SELECT'); END $$;
@@ -76,6 +76,14 @@ def event_triggers(s):
     for also, state in ("SELECT 1 / 0", "22012"), ("TABLE near", "0A000"):  # The second would wait for its own lock.
         query(conn, f"SET my.also = '{also}'")
         refused(conn, "ALTER TABLE t SET (shards = 4)", state)
+    query(conn, "SET my.also = $$SELECT 1 / (reloptions = '{sharding=hash,shards=3}')::int FROM pg_class WHERE relname = 't'$$")
+    refused(conn, "ALTER TABLE t SET (shards = 4)", "22012")  # A trigger sees the new options.
+    query(conn, "SET my.also = $$SELECT 1 / (reloptions IS NULL)::int FROM pg_class WHERE relname = 'log'$$")
+    refused(conn, "ALTER TABLE log SET (sharding = 'range', fillfactor = 50)", "22012")
+    query(conn, "SET my.also = 'INSERT INTO late VALUES (1), (1)'")
+    refused(conn, "ALTER TABLE log SET (sharding = 'hash', shards = 2)", "23505")
+    expect(options(conn, "log") is None, "the failed statement has resharded the table")
+    query(conn, "SET my.also = 'SELECT'")
     same(["sharding=hash", "shards=3"], options(conn, "t"))
     same([("public.t", 202)], query(conn, "SELECT what, (SELECT count(*) FROM t) FROM log"))
     query(conn, "CREATE INDEX ON big (id) WHERE id < 0")
@@ -151,6 +159,7 @@ def by_itself(_):
 if __name__ == "__main__":
     with Server() as server:
         server.start()
-        code = run_cases([(f.__name__, lambda f=f: f(server)) for f in (co_located, event_triggers, primary_key, given_up, crashes, by_itself)
+        code = run_cases([(f.__name__, lambda f=f: f(server))
+                          for f in (co_located, event_triggers, primary_key, given_up, crashes, by_itself)
                           if f.__name__ in sys.argv or len(sys.argv) == 1])
     sys.exit(code)
