@@ -19,6 +19,7 @@
 #include "fsm.h"
 
 #include "base/check.h"
+#include "base/long_bytes.h"
 #include "base/mem.h"
 #include "base/scoped.h"
 #include "base/turn.h"
@@ -619,14 +620,27 @@ static void batch_change(struct meta_batch *b, unsigned kind, struct slice key)
     buf_put_varint(&b->changes, b->op_revision);
 }
 
+struct value_copy {
+    struct meta_batch *batch;
+    struct slice key, value;
+};
+
+static void copy_value(void *arg)
+{
+    const struct value_copy *x = arg;
+    buf_put_bytes(&x->batch->changes, x->value);
+    omap_put(&x->batch->work, x->key, x->value, x->batch->op_revision);
+}
+
 void meta_batch_put(struct meta_batch *b, struct slice key, struct slice value)
 {
-    if (key_kinds_are_enforced && key_info_of(key)->kind == KEY_KIND_UNKNOWN) {
-        fatal("the key \"%.*s\" has no row in metadata/key_kinds.h", (int)key.len, key.data);
-    }
+    struct value_copy copy = {b, key, value};
     batch_change(b, CHANGE_PUT, key);
-    buf_put_bytes(&b->changes, value);
-    omap_put(&b->work, key, value, b->op_revision);
+    if (b->fiber != NULL && value.len >= LONG_BYTES) {
+        turn_on_thread(b->fiber, copy_value, &copy);
+    } else {
+        copy_value(&copy);
+    }
 }
 
 void meta_batch_delete(struct meta_batch *b, struct slice key)

@@ -29,6 +29,7 @@
 #include "base/mem.h"
 #include "base/metrics.h"
 #include "base/scoped.h"
+#include "base/turn.h"
 #include "keys.h"
 #include "members/detector.h"
 #include "scheduler/load.h"
@@ -173,6 +174,20 @@ static void flush_evaluate(struct meta_server *s, struct meta_batch *b, struct l
     }
 }
 
+struct batch_ending {
+    struct meta_batch *batch;
+    struct buf *entry; /* NULL: nothing is logged */
+};
+
+static void end_batch(void *arg)
+{
+    const struct batch_ending *x = arg;
+    if (x->entry != NULL) {
+        meta_batch_encode(x->batch, x->entry);
+    }
+    meta_batch_deinit(x->batch);
+}
+
 /* f is NULL, except for a large change. */
 static void flight_begin(struct fiber *f, void *server)
 {
@@ -185,14 +200,18 @@ static void flight_begin(struct fiber *f, void *server)
     b.fiber = f;
     flight->term = s->term;
     flush_evaluate(s, &b, &flight->ops, &ended);
-    if (list_is_empty(&flight->ops)) {
+    struct batch_ending ending = {&b, list_is_empty(&flight->ops) ? NULL : &flight->entry};
+    if (f != NULL) {
+        turn_on_thread(f, end_batch, &ending);
+    } else {
+        end_batch(&ending);
+    }
+    if (ending.entry == NULL) {
         flight_done(&flight->proposal, NULL);
     } else {
-        meta_batch_encode(&b, &flight->entry);
         metric_add(batches_metric, 1);
         flight_propose(&flight->next_piece);
     }
-    meta_batch_deinit(&b);
     while (!list_is_empty(&ended)) {
         op_done(LIST_ITEM(list_pop_front(&ended), struct meta_op, link));
     }
@@ -501,7 +520,7 @@ static struct status *route(struct fiber *f, struct rpc_context *ctx, const void
     s->calls++;
     struct status *st = r->handler(f, ctx, request, out_reply, s);
     if (st == NULL) {
-        st = transfer_offer(s, r->method, *out_reply);
+        st = transfer_offer(f, s, r->method, *out_reply);
     }
     s->calls--;
     if (s->is_stopping) {

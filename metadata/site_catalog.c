@@ -8,6 +8,7 @@
 #include "site_feed.h"
 
 #include "base/buggify.h"
+#include "base/catalog_memory.h"
 #include "base/mem.h"
 #include "base/scoped.h"
 #include "gc_holds.h"
@@ -205,9 +206,10 @@ static bool add_branch(void *ctx, struct omap_entry *e)
     if (changed == NULL || !was_absent(changed) || omap_get(&x->at.then, database) == NULL) {
         return true;
     }
+    SCOPED_CATALOG_ARENA(a);
     Sherd__V1__BranchDesc *desc = NULL;
     x->error =
-        pb_unpack(&sherd__v1__branch_desc__descriptor, x->a, omap_entry_value(e), (void **)&desc);
+        pb_unpack(&sherd__v1__branch_desc__descriptor, a, omap_entry_value(e), (void **)&desc);
     if (x->error != NULL) {
         return false;
     }

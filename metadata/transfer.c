@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "base/scoped.h"
+#include "base/turn.h"
 #include "server_impl.h"
 
 #include "sherd/v1/archive.pb-c.h"
@@ -18,6 +19,8 @@
 #define SQLSTATE_OFFERED "54P01" /* Its detail is the id of the reply. */
 
 enum {
+    RESERVED_BYTES_MAX =
+        1 << 30, /* for a change at its first piece, to spare the copies of growing */
     IDLE_MS = 60000,
     BYTES_PER_MS = 1024,
     WHOLE_REPLY_PIECES = 4, /* A reply of this size is still sent as one message. */
@@ -57,6 +60,35 @@ static struct slice piece_at(const struct buf *whole, size_t offset)
     return slice_make(whole->data + offset, left < meta_piece_bytes ? left : meta_piece_bytes);
 }
 
+/* Packing or unpacking can take longer than an election timeout, so a thread does it. */
+struct packing {
+    const void *message;
+    struct buf *bytes;
+    uint64_t hash;
+};
+
+static void pack_aside(void *arg)
+{
+    struct packing *x = arg;
+    pb_pack(x->message, x->bytes);
+    x->hash = XXH3_64bits(x->bytes->data, x->bytes->len);
+}
+
+struct unpacking {
+    struct buf bytes; /* They are freed. */
+    struct arena *arena;
+    void *change;
+    struct status *error;
+};
+
+static void unpack_aside(void *arg)
+{
+    struct unpacking *x = arg;
+    x->error = pb_unpack(&sherd__v1__meta_txn_request__descriptor, x->arena, buf_slice(&x->bytes),
+                         &x->change);
+    buf_deinit(&x->bytes);
+}
+
 /* ---- the client ---- */
 
 static struct status *call_once(struct fiber *f, struct meta_target to, enum rpc_method m,
@@ -84,10 +116,11 @@ static struct status *send_change(struct fiber *f, struct meta_target to, const 
     SCOPED_BUF(whole);
     Sherd__V1__MetaPiece q = SHERD__V1__META_PIECE__INIT;
     Sherd__V1__MetaPiece *reply = NULL;
-    pb_pack(request, &whole);
+    turn_on_thread(f, pack_aside, &(struct packing){request, &whole, 0});
     q.id = loop_random(fiber_loop(f));
     q.total = whole.len;
     do {
+        TRY(turn_share(f));
         q.data = pb_bytes(piece_at(&whole, q.offset));
         TRY(call_once(f, to, RPC_META_PIECE, &q, a, (void **)&reply));
         q.offset += q.data.len;
@@ -104,6 +137,7 @@ static struct status *fetch_reply(struct fiber *f, struct meta_target to, uint64
     for (size_t total = 1; out->len < total;) {
         SCOPED_ARENA(a);
         Sherd__V1__MetaPiece *piece = NULL;
+        TRY(turn_share(f));
         q.offset = out->len;
         TRY(call_once(f, to, RPC_META_PIECE, &q, a, (void **)&piece));
         total = piece->total;
@@ -180,15 +214,17 @@ void transfer_forget_all(struct meta_server *s)
     }
 }
 
-struct status *transfer_offer(struct meta_server *s, enum rpc_method m, const void *reply)
+struct status *transfer_offer(struct fiber *f, struct meta_server *s, enum rpc_method m,
+                              const void *reply)
 {
     if (large_reply_type(m) == NULL ||
         !meta_needs_pieces(s->options.rpc, pb_packed_size(reply) / WHOLE_REPLY_PIECES)) {
         return NULL;
     }
     struct buf whole = {0};
-    pb_pack(reply, &whole);
-    struct meta_transfer *t = transfer_use(s, XXH3_64bits(whole.data, whole.len));
+    struct packing packing = {reply, &whole, 0};
+    turn_on_thread(f, pack_aside, &packing);
+    struct meta_transfer *t = transfer_use(s, packing.hash);
     buf_deinit(&t->bytes);
     t->bytes = whole;
     t->readers++;
@@ -201,11 +237,12 @@ static struct status *run_change_take(struct fiber *f, struct rpc_context *ctx,
                                       Sherd__V1__MetaTxnReply **out)
 {
     SCOPED_CATALOG_ARENA(a);
-    void *change = NULL;
-    struct status *st =
-        pb_unpack(&sherd__v1__meta_txn_request__descriptor, a, buf_slice(&t->bytes), &change);
+    struct unpacking x = {.bytes = t->bytes, .arena = a};
+    buf_init(&t->bytes);
     transfer_destroy(t);
-    return st != NULL ? st : meta_handle_txn(f, ctx, change, (void **)out, s);
+    arena_set_account(a, NULL);
+    turn_on_thread(f, unpack_aside, &x);
+    return x.error != NULL ? x.error : meta_handle_txn(f, ctx, x.change, (void **)out, s);
 }
 
 struct status *meta_handle_piece(struct fiber *f, struct rpc_context *ctx, const void *request,
@@ -224,6 +261,7 @@ struct status *meta_handle_piece(struct fiber *f, struct rpc_context *ctx, const
     Sherd__V1__MetaPiece *reply = *out_reply = ARENA_NEW(ctx->arena, Sherd__V1__MetaPiece);
     sherd__v1__meta_piece__init(reply);
     if (is_of_change) {
+        buf_reserve(&t->bytes, q->offset == 0 && q->total < RESERVED_BYTES_MAX ? q->total : 0);
         buf_put_slice(&t->bytes, pb_slice(q->data));
         return t->bytes.len < q->total ? NULL : run_change_take(f, ctx, s, t, &reply->outcome);
     }

@@ -43,7 +43,7 @@ uint32_t transfer_extra_ms(size_t size);
 struct status *meta_handle_piece(struct fiber *f, struct rpc_context *ctx, const void *request,
                                  void **out_reply, struct meta_server *s) STATUS_MUST_CHECK;
 /* Returns NULL if the reply can be sent as it is, and otherwise the error to send in its place. */
-struct status *transfer_offer(struct meta_server *s, enum rpc_method m,
+struct status *transfer_offer(struct fiber *f, struct meta_server *s, enum rpc_method m,
                               const void *reply) STATUS_MUST_CHECK;
 void transfer_forget_all(struct meta_server *s);
 

@@ -4,6 +4,7 @@
  */
 #include "base_map.h"
 
+#include "base/catalog_memory.h"
 #include "base/check.h"
 #include "base/mem.h"
 #include "base/order.h"
@@ -173,7 +174,7 @@ static bool remove_if_stale(void *ctx, struct omap_entry *e)
     const struct map_update *u = ctx;
     const struct base_record *x = e->object;
     if (omap_get(u->space, omap_entry_key(e)) != x->source) {
-        SCOPED_ARENA(a);
+        SCOPED_CATALOG_ARENA(a);
         (void)count_layers(u->map, x->source, false, a);
         u->map->damaged_count -= x->is_damaged;
         u->map->generation++;
@@ -189,7 +190,7 @@ static bool add_if_new(void *ctx, struct omap_entry *source)
     if (omap_get(&m->records, omap_entry_key(source)) != NULL) {
         return true;
     }
-    SCOPED_ARENA(a);
+    SCOPED_CATALOG_ARENA(a);
     struct base_record *x = MEM_NEW(struct base_record);
     const Sherd__V1__BranchDesc *b = count_layers(m, source, true, a);
     x->source = omap_entry_ref(source);

@@ -122,8 +122,9 @@ void ddl_change_init(struct ddl *d)
 
 struct ddl change_begin(struct fiber *f, struct router *r)
 {
+    /* No fixed budget, since the job that ends a DROP DATABASE lists all of its tables. */
     struct ddl d = {
-        .f = f, .router = r, .a = arena_create(0), .catalog = catalog_current(r->catalog)};
+        .f = f, .router = r, .a = arena_create(SIZE_MAX), .catalog = catalog_current(r->catalog)};
     ddl_change_init(&d);
     return d;
 }

@@ -15,6 +15,7 @@ import time
 
 import psycopg2.errors
 
+import turns
 from cluster import Cluster, query
 from server import PORTS, Server, await_that, expect, metric
 from sites import one
@@ -164,6 +165,7 @@ def main():
     parser.add_argument("--source", metavar="SHERDD", help="the server of an earlier release, which then writes the backup")
     args = parser.parse_args()
     args.each, args.padding, args.batch = (args.long // args.databases, 0, 200) if args.long else (60, 200000, 20)
+    turns.LONGEST_MS += (args.long or 0) // 12  # A loop decodes the catalog at its start, and applies a change, in one turn.
     with tempfile.TemporaryDirectory(prefix="sherd-test-") as scratch:
         args.dir = args.dir or scratch
         args.values = {"backup.directories": f"[{args.dir}]"}
