@@ -145,7 +145,8 @@ static bool is_key_there(void *ctx, struct slice key, struct slice value, uint64
 {
     (void)value;
     (void)revision;
-    *(bool *)ctx |= !slice_eq(key, slice_str("archive/cluster"));
+    *(bool *)ctx |= !slice_eq(key, slice_str("archive/cluster")) &&
+                    !slice_eq(key, slice_str("archive/expected"));
     return true;
 }
 
