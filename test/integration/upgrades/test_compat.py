@@ -73,7 +73,10 @@ def old_roles_keep_their_rights(c):
 
 
 def nothing_is_damaged(conn):
-    findings = query(conn, "SELECT * FROM sherd_check()")
+    def whole_check():  # After an upgrade, some indexes are rebuilt in the background, and a check that meets this leaves their table out.
+        rows = query(conn, "SELECT * FROM sherd_check()")
+        return None if rows and all("after the check had begun" in str(row[4]) for row in rows) else [rows]
+    findings, = await_that(whole_check, "a check covers all tables", 120)
     expect(not findings, f"sherd_check() finds {findings[:3]}")
 
 

@@ -580,6 +580,7 @@ void put_table(uint32_t id, uint32_t colocate_with)
     Sherd__V1__TableDesc t = SHERD__V1__TABLE_DESC__INIT;
     t.id = id;
     t.colocate_with = colocate_with;
+    t.sharding = SHERD__V1__SHARDING__SHARDING_HASH;
     put_sized(META_PREFIX_TABLE, id, 4, &t);
 }
 
