@@ -419,6 +419,8 @@ class Life:
         """The configuration is valid, but sshd has the port. The binaries change too."""
         self.hosts[1].ssh("sudo systemd-run --quiet /usr/sbin/sshd -D -p 7500 -o PidFile=none")
         files, others = self.files(), [self.started(n) for n in (2, 3)]
+        self.playbook("deploy.yaml", "-e", "sherd_http_port=7500", "--tags", "configure,firewall")
+        expect(str(HTTP) in self.hosts[1].ssh("sudo nft list table inet sherd"), "the old port is exposed before the restart")
         said = self.playbook("deploy.yaml", "-e", json.dumps({"sherd_http_port": 7500, "sherd_build_dir": BIN}), code=1)
         expect(re.search(r"rolled back on h1, h2, h3\. .*already in use", said), said[-3000:])
         expect(is_serving(self.address(1)), "node 1 does not serve")

@@ -18,12 +18,20 @@
     validate: /usr/sbin/nft --check --file %s
   when: sherd_firewall | bool
 
+- name: Read the configuration that the node runs with
+  sherd_previous:
+    action: compare
+  register: sherd_running
+
 # The role has no handlers: after an interrupted play, the next one would find the files unchanged and never run them.
 - name: Apply the firewall rules
   ansible.builtin.command:
     argv: [/usr/sbin/nft, --file, "{{ sherd_config_dir }}/firewall.nft"]
   changed_when: false
-  when: sherd_firewall | bool
+  when:
+    - sherd_firewall | bool
+    # Rules for other ports would expose those that are still in use. The unit loads them at the restart.
+    - (sherd_running.config | from_yaml or sherd_config).ports == sherd_config.ports
 
 # nftables.service, where it is used, begins by forgetting all rules.
 - name: Make the folder for what is added to nftables.service
