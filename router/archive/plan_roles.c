@@ -78,6 +78,16 @@ struct status *check_role_cycles(const struct planning *p)
     return NULL;
 }
 
+static const char *grant_options(struct arena *a, struct membership_options m,
+                                 const Sherd__V1__RoleDesc *member)
+{
+    if (m.may_set && m.inherits == !member->no_inherit) {
+        return m.is_admin ? " WITH ADMIN OPTION" : "";
+    }
+    return arena_printf(a, " WITH ADMIN %s, INHERIT %s, SET %s", m.is_admin ? "TRUE" : "FALSE",
+                        m.inherits ? "TRUE" : "FALSE", m.may_set ? "TRUE" : "FALSE");
+}
+
 /* A membership is stored with the member. */
 static void tell_of_memberships(const struct planning *p, const struct object *member)
 {
@@ -85,13 +95,33 @@ static void tell_of_memberships(const struct planning *p, const struct object *m
     for (size_t i = 0; here != NULL && i < member->role->n_member_of; i++) {
         const struct object *group = object_named(p, KIND_ROLE, 0, member->role->member_of[i]);
         if (group != NULL && group->is_taken && !membership_of(here, group->name).is_member) {
-            plan_tell(
-                p,
-                status_hint(status_sql(INVALID, "00000",
-                                       "role \"%s\" is not restored, and so is no member of \"%s\"",
-                                       member->name, group->name),
-                            "Run GRANT %s TO %s.", quote_name(p->d->a, group->name),
-                            quote_name(p->d->a, member->name)));
+            plan_tell(p,
+                      status_hint(
+                          status_sql(INVALID, "00000",
+                                     "role \"%s\" is not restored, and so is no member of \"%s\"",
+                                     member->name, group->name),
+                          "Run GRANT %s TO %s%s.", quote_name(p->d->a, group->name),
+                          quote_name(p->d->a, member->name),
+                          grant_options(p->d->a, membership_of(member->role, group->name), here)));
+        }
+    }
+}
+
+static void tell_of_skipped_settings(struct planning *p)
+{
+    EACH_OBJECT(o, p)
+    {
+        if (o->kind != KIND_ACCESS || o->access->kind != ACL_SETTINGS) {
+            continue;
+        }
+        const struct object *role = object_with(p, id_of_oid(o->id));
+        const struct object *db = object_with(p, o->database_id);
+        if (role != NULL && role->is_taken && db != NULL && id_map_get(&p->ids, db->id) == 0) {
+            plan_tell(p, status_hint(status_sql(INVALID, "00000",
+                                                "skipping the settings of role \"%s\" in database "
+                                                "\"%s\", which does not exist",
+                                                role->name, db->name),
+                                     "RESTORE DATABASE restores them with the database."));
         }
     }
 }
@@ -130,5 +160,6 @@ struct status *choose_roles(struct planning *p)
             tell_of_memberships(p, o);
         }
     }
+    tell_of_skipped_settings(p);
     return NULL;
 }

@@ -364,6 +364,24 @@ static bool is_place_of_archive(struct ddl *d, struct place *p)
            id->archive_id != 0;
 }
 
+/* If the newest backups are lost, only the descriptor of their archive shows it. */
+static struct status *find_chain(struct ddl *d, const struct statement *s, struct place *p,
+                                 const char *url, struct moment at, struct chain *out)
+{
+    struct records archives = archives_list(d->router, d->a); /* before another backup can end */
+    TRY(chain_find(d->f, p, s->c.archive != NULL ? s->c.archive : url, at, d->a, out));
+    for (int i = 0; s->c.moment == NULL && i < archives.n; i++) {
+        const Sherd__V1__ArchiveDesc *x = archives.v[i];
+        if (strcmp(x->url, url) == 0 && out->moment < x->end) {
+            struct status *st = status_sql(
+                INVALID, "01000", "the newest backup, of %s, is missing, so older data is restored",
+                archive_time(d->a, x->end));
+            session_notice(s->env.session, status_hint(st, "Run VERIFY ARCHIVE."), "WARNING");
+        }
+    }
+    return NULL;
+}
+
 static struct status *restore(struct ddl *d, struct statement *s)
 {
     const struct command *c = &s->c;
@@ -392,7 +410,7 @@ static struct status *restore(struct ddl *d, struct statement *s)
     TRY(find_moment(d, s, &at));
     TRY(find_url(d, c, &url));
     TRY(place_open(d->f, d->a, url, &d->router->config->backup, &p));
-    TRY(chain_find(d->f, p, c->archive != NULL ? c->archive : url, at, d->a, &chain));
+    TRY(find_chain(d, s, p, url, at, &chain));
     if (version_has(version, FEATURE_RESTORE_OPTIONS)) {
         struct status *st = place_is_own(d->f, d->router, p, &is_own);
         /* A restore does not depend on that file, which may be damaged or have a retired key. */

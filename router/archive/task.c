@@ -62,6 +62,13 @@ struct status *place_open_own(struct fiber *f, struct router *r, struct arena *a
     if (is_own) {
         return NULL;
     }
+    Sherd__V1__ArchiveIdentity *found;
+    TRY(identity_get(f, *out, a, &found));
+    if (found != NULL) {
+        return status_hint(
+            status_sql(INVALID, "55000", "another cluster has taken over \"%s\"", url),
+            "If this cluster's standby has been promoted, take the backups there.");
+    }
     return status_hint(status_sql(INVALID, "55000",
                                   "node %" PRIu64
                                   " does not see what this cluster has written to \"%s\"",

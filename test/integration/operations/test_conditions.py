@@ -280,6 +280,23 @@ def archives(stack):
         w.sees("ArchiveGap", 'archive "a" has a gap from')
 
 
+@causes("ArchiveFailing")
+def key_of_older_backups_is_lost(stack):
+    keys = pathlib.Path(stack.enter_context(tempfile.NamedTemporaryFile()).name)
+    old, new = "1a" * 32 + "\n", "2b" * 32 + "\n"
+    keys.write_text(old)
+    s, db, w = single(stack, {"backup.key_file": str(keys)}, with_clock=True)
+    query(db, f"CREATE ARCHIVE a TO 'file://{s.dir}/a' WITH (verify = '1h', changes = '1d')")
+    keys.write_text(new + old)
+    query(db, "BACKUP a FULL")
+    keys.write_text(new)
+    set_clock(s, 3)
+    w.sees("ArchiveFailing", "no verification has passed")
+    keys.write_text(new + old)
+    query(db, "VERIFY ARCHIVE a")
+    w.sees_no("ArchiveFailing")
+
+
 @causes("SwitchUnfinished", "WayBackDead", "SlotBehind", "SlotLost", "BackupBehind", "ArchiveGap", "LongTransaction",
         "GarbageCollectionHeldBack", "TrialRestoreOverdue", "ArchiveMissing")
 def hours_pass(stack):

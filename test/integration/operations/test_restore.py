@@ -1,5 +1,6 @@
 #!/usr/bin/python3
 """What a restore gives back when the backup or its target is unusual: test_restore.py [CASE...]"""
+import pathlib
 import re
 import subprocess
 import sys
@@ -267,9 +268,32 @@ def roles(a, b):
         expect_text(said(conn, f"RESTORE CLUSTER FROM {backup(db, 'CLUSTER')}"), "WARNING", "member of itself")
 
 
+def incomplete_roles(a, _):
+    db = a.connect()
+    query(db, "CREATE DATABASE former")
+    query(db, "CREATE ROLE chief; CREATE ROLE crew ADMIN chief; ALTER ROLE crew IN DATABASE former SET work_mem = '6MB'")
+    url = backup(db, "CLUSTER")
+    query(db, "DROP ROLE crew; ALTER DATABASE former RENAME TO latter")
+    expect_text(said(db, f"RESTORE ROLE crew FROM {url}"), "TO chief WITH ADMIN OPTION", 'role "crew" in database "former"')
+
+
+def newest_backup_is_lost(a, b):
+    db, folder = database(a, "stale", "CREATE TABLE t (k int)"), tempfile.mkdtemp(dir=ROOT)
+    query(db, f"CREATE ARCHIVE stale TO 'file://{folder}' FOR TABLE t")
+    query(db, "INSERT INTO t VALUES (1)")
+    query(db, "BACKUP stale")
+    expect("WARNING" not in said(db, "RESTORE TABLE t AS whole FROM stale"), db.notices)
+    max(pathlib.Path(folder, "m").iterdir()).unlink()
+    expect_text(said(db, "RESTORE TABLE t AS older FROM stale"), "WARNING", "older data")
+    pathlib.Path(folder).rename(f"{folder}.away")
+    query(b.connect(), f"BACKUP DATABASE sherd TO 'file://{folder}'")
+    refused(db, "DROP ARCHIVE stale WITH FILES", "55000", "another cluster has taken over")
+    query(db, "DROP ARCHIVE stale")
+
+
 if __name__ == "__main__":
     CASES = (roles, stored_ids, names_like_ids, replaced_database, extensions, statistics, children, past, partitions_by_ids, bad_indexes,
-             takeover)
+             incomplete_roles, newest_backup_is_lost, takeover)
     with tempfile.TemporaryDirectory(prefix="sherd-test-") as ROOT:
         VALUES = {"backup.directories": f"[{ROOT}]"}
         with Server(values=VALUES) as source, Server(values=VALUES) as elsewhere:
