@@ -67,7 +67,8 @@ struct status *place_open_own(struct fiber *f, struct router *r, struct arena *a
     if (found != NULL) {
         return status_hint(
             status_sql(INVALID, "55000", "another cluster has taken over \"%s\"", url),
-            "If this cluster's standby has been promoted, take the backups there.");
+            "If this cluster's standby has been promoted, take the backups there. If this cluster "
+            "is the new primary, BACKUP ... FULL takes over its archive's location.");
     }
     return status_hint(status_sql(INVALID, "55000",
                                   "node %" PRIu64
