@@ -12,7 +12,9 @@ import glob
 import importlib.util
 import json
 import os
+import pathlib
 import re
+import runpy
 import shutil
 import signal
 import subprocess
@@ -337,6 +339,17 @@ def the_scaling_table_is_right():
     expect_text(table("gg", loops_busy=0.4), "point reads did not saturate 1 loop")
 
 
+def a_rollback_keeps_new_keys():
+    module = runpy.run_path(f"{ROOT}/ansible/roles/sherd/library/sherd_previous.py")
+    for new in "keys", "renamed":
+        with tempfile.TemporaryDirectory() as folder:
+            config = f"storage:\n    data_dir: d\n    key_file: {folder}/keys\n"
+            for name, text in (".sherd.yaml.previous", config), (".keys.previous", "old\n"), (new, "new\nold\n"):
+                pathlib.Path(folder, name).write_text(text)
+            module["keep_keys"]({"config_dir": folder, "files": [f"{folder}/keys"], "storage_keys": f"{folder}/{new}", "backup_keys": ""})
+            expect(pathlib.Path(folder, ".keys.previous").read_text() == "old\nnew\n", f"the new key in the file {new} was lost")
+
+
 def main():
     if shutil.which("ansible-playbook") is None:
         print("skipped: ansible-playbook is not installed (scripts/install-packages.sh --tests)")
@@ -348,7 +361,7 @@ def main():
             the_manual_passes_check_mode, login_rules_do_not_stop_the_health_check,
             units_allow_what_the_server_needs, every_installation_has_certificate_authorities,
             the_unit_is_sound, the_rules_are_sound, packages_are_those_of_the_libraries, what_is_amiss_is_told,
-            the_scaling_table_is_right)])
+            a_rollback_keeps_new_keys, the_scaling_table_is_right)])
     finally:
         if RENDERED is not None:
             shutil.rmtree(RENDERED.dir)

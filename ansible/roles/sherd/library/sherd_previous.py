@@ -13,6 +13,7 @@ from __future__ import annotations
 
 import json
 import os
+import re
 from pathlib import Path
 from typing import Any
 
@@ -55,7 +56,7 @@ def discard(record: dict[str, Any]) -> None:
 
 
 def save(module: AnsibleModule, record: dict[str, Any]) -> None:
-    if record and is_stale(module):  # An interrupted deployment has saved what the node still runs with.
+    if record and STARTED.exists() and is_stale(module):  # An interrupted deployment has saved what the node still runs with.
         write_record({**record, **module.params})
         return
     discard(record)
@@ -77,10 +78,17 @@ def save(module: AnsibleModule, record: dict[str, Any]) -> None:
 
 
 def keep_keys(record: dict[str, Any]) -> None:
-    """Adds the new keys to the saved files, after the old ones."""
-    for name in {record["storage_keys"], record["backup_keys"]} & set(record["files"]):
+    """Adds the new keys to the saved files, after the old ones. The change may also have renamed a file of keys."""
+    config = saved(Path(record["config_dir"], "sherd.yaml"))
+    text = config.read_text("utf-8") if config.exists() else ""
+    for section in "storage", "backup":
+        new = Path(record[f"{section}_keys"])
+        setting = re.search(rf"^{section}:\n(?: .*\n)*? +key_file: (.*)", text, re.M)
+        name = setting[1] if setting else str(new)
+        if name not in record["files"] or not new.is_file():
+            continue
         old = saved(Path(name)).read_bytes().splitlines()
-        added = [line for line in Path(name).read_bytes().splitlines() if line not in old]
+        added = [line for line in new.read_bytes().splitlines() if line not in old]
         if added:
             saved(Path(name)).write_bytes(b"\n".join([*old, *added, b""]))
 
