@@ -269,8 +269,13 @@ static struct status *announce_duties(struct ddl *d, struct statement *x,
     }
     fiber_set_deadline(d->f, deadline);
     x->has_announced = true;
+    if (duties == NULL && reply != NULL) {
+        session_warn(x->session, "01000",
+                     "the primary runs an earlier release, so its archives and replication slots "
+                     "will end; create them again on this site");
+    }
     if (duties == NULL) {
-        return NULL;
+        return flush_notices(d->f, x);
     }
     if (duties->n_slots > 0) {
         struct status *st =
