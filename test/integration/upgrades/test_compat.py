@@ -225,6 +225,17 @@ def branches():
         check(c, release, 1)
 
 
+def archives():
+    release = "archives-0.11.0"
+    with Stored(release, "one-node.tar.xz", nodes=1) as c:
+        conn = c.connect_retry(1)
+        check(c, release, 1)
+        query(conn, "DROP DATABASE restored")
+        query(conn, "RESTORE DATABASE wide AS restored FROM %s", (f"file://{c.dir}/backup",))
+        check(c, release, 1)
+        nothing_is_damaged(c.connect_retry(1, database="restored"))
+
+
 def finds_all_rows(conn, ids):
     """By each index of the table place, and without any."""
     for index, document in ("by_name", "to_tsvector('english', name)"), ("by_words", "words"), ("by_kept", "kept"):
@@ -409,4 +420,5 @@ if __name__ == "__main__":
     cases.append(("the slots and the text search of 0.9.1", slots_and_text_search))
     cases.append(("the covering indexes of 0.10.0", covering_indexes))
     cases.append(("the branches of 0.10.0", branches))
+    cases.append(("the archive and the large catalog change of 0.11.0", archives))
     sys.exit(run_cases([c for c in cases if wanted in c[0]]))
