@@ -78,6 +78,7 @@
     " WHERE setdatabase IN (0, (SELECT oid FROM " DATABASE "))"                                    \
     " AND pg_get_userbyid(setrole) !~ '^sherd_migrate_'"                                           \
     " AND (setrole <> 0 OR name <> 'default_transaction_read_only') GROUP BY name, setrole"        \
+    " UNION ALL SELECT 'IS_TEMPLATE', 'true' FROM " DATABASE " AND datistemplate"                  \
     " UNION ALL SELECT 'connection limit of the database', datconnlimit::text FROM " DATABASE
 
 /* Those that the description of schema.c lacks. */

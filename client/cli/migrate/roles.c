@@ -53,6 +53,8 @@ static const char details_query[] =
     "SELECT 'the connection limit of the database',"
     " format('ALTER DATABASE %I CONNECTION LIMIT %s', target, datconnlimit) FROM pg_database, given"
     " WHERE datname = current_database() AND datconnlimit >= 0"
+    " UNION ALL SELECT 'IS_TEMPLATE', format('ALTER DATABASE %I IS_TEMPLATE true', target)"
+    " FROM pg_database, given WHERE datname = current_database() AND datistemplate"
     " UNION ALL SELECT 'the comment on the database',"
     " format('COMMENT ON DATABASE %I IS %L', target, description) FROM given, pg_shdescription"
     " JOIN pg_database d ON d.oid = objoid AND classoid = 'pg_database'::regclass"

@@ -74,6 +74,7 @@ static struct status *drop_scratch_database(struct migration *m)
                     subscription, subscription));
     }
     TRY(stream_drop_slot(m, &m->cluster));
+    TRY(sql_run(&m->cluster, "ALTER DATABASE %s IS_TEMPLATE false", m->name));
     return sql_run(&m->cluster, "DROP DATABASE %s WITH (FORCE)", m->name);
 }
 

@@ -534,10 +534,10 @@ def ordinary_role(pg, cluster):
 def properties(pg, cluster):
     m = source_with(pg, cluster, "owned", """CREATE ROLE guest LOGIN; CREATE ROLE staff; CREATE TYPE e AS ENUM ();
         CREATE TABLE t (a int PRIMARY KEY); CREATE VIEW v AS SELECT a FROM t; GRANT CONNECT ON DATABASE owned TO guest;
-        COMMENT ON DATABASE owned IS 'shop'; COMMENT ON ROLE guest IS 'visitor'""", "CONNECTION LIMIT 50")
+        COMMENT ON DATABASE owned IS 'shop'; COMMENT ON ROLE guest IS 'visitor'""", "CONNECTION LIMIT 50 IS_TEMPLATE true")
     m.run("start")
     source, conn = m.on_source(), m.in_cluster()
-    same([(50, "shop", "visitor")], query(conn, """SELECT datconnlimit, shobj_description(oid, 'pg_database'),
+    same([(50, True, "shop", "visitor")], query(conn, """SELECT datconnlimit, datistemplate, shobj_description(oid, 'pg_database'),
         shobj_description('guest'::regrole, 'pg_authid') FROM pg_database WHERE datname = 'owned'"""))
     changes = {"REVOKE CONNECT ON DATABASE owned FROM guest": "privileges on the database",
                "REVOKE USAGE ON TYPE e FROM PUBLIC": "privileges on type public.e",
@@ -547,6 +547,7 @@ def properties(pg, cluster):
                "ALTER ROLE guest PASSWORD 'new'": "password of guest",
                "GRANT staff TO guest": "membership of guest in staff",
                "ALTER ROLE guest SET lock_timeout = '3s'": "setting lock_timeout of guest",
+               "ALTER DATABASE owned IS_TEMPLATE false": "IS_TEMPLATE",
                "ALTER DATABASE owned CONNECTION LIMIT 60": "connection limit",
                "COMMENT ON COLUMN t.a IS 'key'": "comment on public.t.a"}
     query(source, ";".join(changes))
