@@ -5,6 +5,7 @@
  */
 #include "branch.h"
 #include "ddl/copy/branch_spans.h"
+#include "derived.h"
 #include "restore_schedules.h"
 
 #include "base/buggify.h"
@@ -27,22 +28,6 @@ enum {
 };
 
 /* ---- tables that cannot share their rows (O6) ---- */
-
-/* Whether the expression uses an id as a value. That of a search configuration only selects it. */
-static bool computes_with_ids(const char *sql)
-{
-    struct id_scanner scanner = {.sql = sql};
-    struct id_token token;
-    while (id_scanner_next(&scanner, &token)) {
-        bool is_search =
-            type_is_user(token.oid) && (type_user_kind(token.oid) == USER_SEARCH_CONFIG ||
-                                        type_user_kind(token.oid) == USER_SEARCH_DICTIONARY);
-        if (scanner.list_end != 0 && token.oid >= OID_FIRST_OF_USERS && !is_search) {
-            return true;
-        }
-    }
-    return false;
-}
 
 const char *branch_copy_reason(const Sherd__V1__TableDesc *t)
 {

@@ -1,6 +1,7 @@
 /* See omitted.h. */
 #include "omitted.h"
 
+#include "analyze/analyze.h"
 #include "analyze/routine/index_code.h"
 #include "base/log.h"
 #include "catalog/dependency.h"
@@ -8,6 +9,7 @@
 #include "catalog/partition.h"
 #include "ddl/definition_text.h"
 #include "exec/exec.h"
+#include "plan.h"
 
 /* ---- finding them ---- */
 
@@ -64,15 +66,14 @@ static struct status *try_index(struct ddl *d, const Sherd__V1__TableDesc *t,
     return row != NULL ? entries_make(e) : NULL;
 }
 
-struct status *omitted_add(struct omissions *io, const Sherd__V1__TableDesc *t,
-                           const Sherd__V1__IndexDesc *ix, const char *reason)
+struct status *omitted_add(struct omissions *io, const Sherd__V1__TableDesc *t, uint32_t oid,
+                           const char *reason)
 {
-    ASSERT(ix->inverted || index_is_computed(t, ix));
     TRY(ARENA_ROOM(io->a, io));
     Sherd__V1__OmittedIndex *x = ARENA_NEW(io->a, Sherd__V1__OmittedIndex);
     sherd__v1__omitted_index__init(x);
     x->table_id = t->id;
-    x->oid = ix->oid;
+    x->oid = oid;
     x->reason = arena_strdup(io->a, reason);
     io->v[io->n++] = x;
     return NULL;
@@ -92,7 +93,7 @@ static struct status *omit_failing(struct ddl *d, struct datum *row,
         }
         const char *reason = arena_strdup(d->a, st->message);
         status_free(st);
-        TRY(omitted_add(io, t, ix, reason));
+        TRY(omitted_add(io, t, ix->oid, reason));
         *io_table = without_index(d->a, *io_table, ix->oid);
     }
     return NULL;
@@ -116,10 +117,10 @@ struct status *omitted_find(struct ddl *d, struct status *error, struct datum *r
 
 /* ---- the job's record ---- */
 
-static bool is_recorded(const Sherd__V1__ArchiveJob *job, uint32_t oid)
+static bool is_recorded(const Sherd__V1__ArchiveJob *job, const Sherd__V1__OmittedIndex *x)
 {
     for (size_t i = 0; i < job->n_omitted; i++) {
-        if (job->omitted[i]->oid == oid) {
+        if (job->omitted[i]->oid == x->oid && job->omitted[i]->table_id == x->table_id) {
             return true;
         }
     }
@@ -129,7 +130,7 @@ static bool is_recorded(const Sherd__V1__ArchiveJob *job, uint32_t oid)
 bool omitted_are_recorded(const struct job_run *run, const Sherd__V1__ArchivePiece *done)
 {
     for (size_t i = 0; i < done->n_omitted; i++) {
-        if (!is_recorded(run->job, done->omitted[i]->oid)) {
+        if (!is_recorded(run->job, done->omitted[i])) {
             return false;
         }
     }
@@ -140,7 +141,7 @@ struct status *omitted_record(struct job_run *run, const Sherd__V1__ArchivePiece
 {
     Sherd__V1__ArchiveJob *job = run->job;
     for (size_t i = 0; i < done->n_omitted; i++) {
-        if (is_recorded(job, done->omitted[i]->oid)) {
+        if (is_recorded(job, done->omitted[i])) {
             continue;
         }
         struct omissions all = {run->active->arena, job->omitted, (int)job->n_omitted,
@@ -228,13 +229,92 @@ static bool forget_comment(void *ctx, const Sherd__V1__CommentDesc *x)
     return true;
 }
 
-static struct status *remove_index(struct ddl *d, const Sherd__V1__OmittedIndex *omitted,
-                                   struct key_set *gone, struct status **out_warning)
+/* Marks the check of that name, or else the foreign keys to table `to`, as NOT VALID. The table's ancestors
+ * cannot vouch for its rows either. */
+static struct status *invalidate(struct ddl *d, uint32_t table_id, const char *check, uint32_t to)
+{
+    const Sherd__V1__TableDesc *t = catalog_table_by_id(d->catalog, table_id);
+    if (t == NULL) {
+        return NULL;
+    }
+    Sherd__V1__TableDesc *copy = NULL;
+    TRY(analyze_stack_check());
+    TRY(pb_copy(t, d->a, (void **)&copy));
+    for (size_t i = 0; i < copy->n_constraints; i++) {
+        Sherd__V1__ConstraintDesc *k = copy->constraints[i];
+        k->validated &= k->ref_table_id != to || (check != NULL && strcmp(k->name, check) != 0);
+    }
+    replace_table(d, copy);
+    for (size_t i = 0; i < copy->n_inherits; i++) {
+        TRY(invalidate(d, copy->inherits[i], check, to));
+    }
+    return invalidate(d, copy->parent_id, check, to);
+}
+
+static struct status *detach(struct ddl *d, const Sherd__V1__TableDesc *t)
+{
+    Sherd__V1__TableDesc *part = NULL;
+    Sherd__V1__TableDesc *above = NULL;
+    TRY(pb_copy(t, d->a, (void **)&part));
+    for (uint32_t id = part->parent_id; id != 0; id = above->parent_id) {
+        TRY(pb_copy(catalog_table_by_id(d->catalog, id), d->a, (void **)&above));
+        size_t n = 0;
+        for (size_t i = 0; i < above->n_partitions; i++) {
+            above->partitions[n] = above->partitions[i];
+            n += above->partitions[i] != part->id;
+        }
+        above->n_partitions = n;
+        replace_table(d, above);
+        for (size_t i = 0; i < above->n_referenced_by; i++) {
+            TRY(invalidate(d, above->referenced_by[i], NULL, id));
+        }
+    }
+    TRY(pb_copy(catalog_table_by_id(d->catalog, part->id), d->a, (void **)&part));
+    cut_from_parent(part);
+    replace_table(d, part);
+    return NULL;
+}
+
+/* See derived.h. */
+static struct status *give_up_rule(struct ddl *d, const Sherd__V1__TableDesc *t,
+                                   const Sherd__V1__OmittedIndex *x, struct status **out_warning)
+{
+    const Sherd__V1__DatabaseDesc *db = catalog_database_by_id(d->catalog, t->database_id);
+    const char *table =
+        arena_printf(d->a, "table \"%s\" in database \"%s\"", t->name, db != NULL ? db->name : "");
+    const char *result = "may have values that depend on the old ids of objects";
+    const char *hint = "Compute generated columns again with UPDATE ... SET column = DEFAULT, and "
+                       "run sherd_check().";
+    const char *check = NULL;
+    for (size_t i = 0; i < t->n_constraints; i++) {
+        check =
+            t->constraints[i]->oid == x->oid ? arena_strdup(d->a, t->constraints[i]->name) : check;
+    }
+    if (check != NULL) {
+        result = arena_printf(d->a, "gets its constraint \"%s\" as NOT VALID", check);
+        hint = "Correct the rows and validate the constraint, or drop it.";
+        TRY(invalidate(d, t->id, check, 0));
+    } else if (x->oid == t->parent_id) {
+        result = "is no longer a partition";
+        hint = "Create a new partition, and insert these rows into the parent. Then validate any "
+               "foreign keys to the parent, which are NOT VALID.";
+        TRY(detach(d, t));
+    }
+    *out_warning = status_hint(status_sql(INVALID, "01000", "%s %s: %s", table, result, x->reason),
+                               "%s", hint);
+    arena_on_free(d->a, free_warning, *out_warning);
+    return NULL;
+}
+
+static struct status *remove_part(struct ddl *d, const Sherd__V1__OmittedIndex *omitted,
+                                  struct key_set *gone, struct status **out_warning)
 {
     const Sherd__V1__TableDesc *t = catalog_table_by_id(d->catalog, omitted->table_id);
     ASSERT(t != NULL);
     const Sherd__V1__IndexDesc *ix = index_with_oid(t, omitted->oid);
-    ASSERT(ix != NULL);
+    if (ix == NULL) {
+        return give_up_rule(d, t, omitted, out_warning);
+    }
     int n = 0;
     const struct key_span *spans = index_spans(d->a, t, ix, &n);
     TRY(wipe_ranges(d, spans, n));
@@ -259,7 +339,7 @@ struct status *omitted_remove(struct restore *x, const struct job_run *run,
     key_set_init(&gone, x->d->a);
     *out_warnings = ARENA_ARRAY(x->d->a, struct status *, run->job->n_omitted + 1);
     for (size_t i = 0; i < run->job->n_omitted; i++) {
-        TRY(remove_index(x->d, run->job->omitted[i], &gone, *out_warnings + i));
+        TRY(remove_part(x->d, run->job->omitted[i], &gone, *out_warnings + i));
     }
     size_t kept = 0;
     for (size_t i = 0; i < change->n_puts; i++) {

@@ -1,6 +1,6 @@
 /*
  * Indexes that a restore leaves out, because it cannot compute their entries, or because the keys of a
- * unique one come out equal.
+ * unique one come out equal. The constraints that new ids break (derived.h) are recorded in the same way.
  *
  * A task that meets one goes on without it, and reports it. The job records it before it records the task's
  * progress, so an index that lacks entries is never published. Other tasks may still write entries of it,
@@ -27,8 +27,8 @@ bool error_is_of_data(const struct status *st);
 struct status *entries_open_one(struct ddl *d, const Sherd__V1__TableDesc *t,
                                 Sherd__V1__IndexDesc *ix, struct entries **out) STATUS_MUST_CHECK;
 
-struct status *omitted_add(struct omissions *io, const Sherd__V1__TableDesc *t,
-                           const Sherd__V1__IndexDesc *ix, const char *reason) STATUS_MUST_CHECK;
+struct status *omitted_add(struct omissions *io, const Sherd__V1__TableDesc *t, uint32_t oid,
+                           const char *reason) STATUS_MUST_CHECK;
 /* Takes the error of entries_make() for a row, or of entries_open() if `row` is NULL. Replaces *io_table
  * with a copy without the indexes that cause it. If there are none, it returns the error. */
 struct status *omitted_find(struct ddl *d, struct status *error, struct datum *row,

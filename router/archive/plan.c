@@ -1,5 +1,6 @@
 /* What a restore takes, and under which ids: see plan.h. */
 #include "branch.h"
+#include "derived.h"
 #include "restore_schedules.h"
 
 #include "catalog/acl.h"
@@ -81,8 +82,7 @@ static struct status *visit(struct planning *p, struct object *o, id_visit fn)
 
 /* ---- the catalog of the moment ---- */
 
-/* Removes unfinished indexes, and what dropped columns refer to. */
-static void settle_table(struct arena *a, Sherd__V1__TableDesc *t)
+void settle_table(struct arena *a, Sherd__V1__TableDesc *t)
 {
     size_t n = 0;
     for (size_t i = 0; i < t->n_indexes; i++) {
@@ -169,6 +169,12 @@ static bool takes_rows(const struct planning *p, const struct object *table)
     return !is_schema_only(p) || table_has_trait(p, table, TRAIT_ROWS_ARE_SCHEMA);
 }
 
+static const void *find_in_backup(const void *planning, enum object_kind kind, uint32_t id)
+{
+    const struct object *o = object_with(planning, id);
+    return o != NULL && o->kind == kind ? o->message : NULL;
+}
+
 static struct status *read_table(struct planning *p, struct object *o)
 {
     const struct restore_wish *w = p->wish;
@@ -183,6 +189,9 @@ static struct status *read_table(struct planning *p, struct object *o)
     if (w->is_branch && takes_rows(p, o)) {
         o->old_table = memcpy(ARENA_NEW(p->d->a, Sherd__V1__TableDesc), o->table, sizeof(*o->table));
         o->copy_reason = branch_copy_reason(o->table);
+        if (o->copy_reason == NULL && table_computes_with_ids(o->table, find_in_backup, p)) {
+            o->copy_reason = "A generated column or a constraint uses the id of an object.";
+        }
     }
     if (o->old_table == NULL || o->copy_reason != NULL) {
         forget_storage(p->d->a, o->table);
@@ -217,6 +226,12 @@ static struct status *read_objects(struct planning *p)
     }
     TRY(objects_at(p->d->f, p->d->a, m, p->wish->moment, &p->all));
     classify_tables(p);
+    EACH_OBJECT(o, p)
+    {
+        if (o->kind == KIND_TABLE || o->kind == KIND_TYPE) { /* for find_in_backup() */
+            id_map_put(&p->owners, o->id, (uint32_t)(o - p->all.v) + 1);
+        }
+    }
     EACH_OBJECT(o, p)
     {
         if (o->kind == KIND_DATABASE) {
@@ -494,9 +509,14 @@ static struct status *renumber(void *ctx, uint32_t *io_id, bool is_own)
         return status_sql(INVALID, "2BP01", "\"%s\" cannot be restored without \"%s\"", p->at->name,
                           o->name);
     } else if (*io_id >= OID_FIRST_OF_USERS) { /* it named nothing there, and must not here */
-        plan_tell(p, status_sql(INVALID, "01000",
-                                "%s \"%s\" refers to object %u, which did not exist at that time",
-                                p->at->message->descriptor->short_name, p->at->name, *io_id));
+        if (p->warned != p->at) {
+            plan_tell(p, status_hint(status_sql(INVALID, "01000",
+                                                "\"%s\" may not work: it uses an object that was "
+                                                "temporary or had been dropped",
+                                                p->at->name),
+                                     "Alter or drop the definition that uses the object."));
+        }
+        p->warned = p->at;
         if (p->wish->is_dry) {
             return NULL;
         }
@@ -532,8 +552,25 @@ static struct status *renumber_bound(struct planning *p, const Sherd__V1__TableD
     return NULL;
 }
 
+/* A backup of tables lacks the rows of spatial_ref_sys. Its trial reads those of this cluster, as RESTORE
+ * TABLE does, so that table keeps its id and its version. NULL for any other object. */
+static const Sherd__V1__TableDesc *borrowed_table(const struct planning *p, const struct object *o)
+{
+    return p->wish->level == LEVEL_WHOLE && !p->wish->is_dry && !o->has_rows &&
+                   table_has_trait(p, o, TRAIT_READ_BY_INDEXES)
+               ? catalog_table_by_id(p->d->catalog, o->id)
+               : NULL;
+}
+
 static struct status *renumber_all(struct planning *p)
 {
+    EACH_OBJECT(o, p)
+    {
+        if (borrowed_table(p, o) != NULL) {
+            ASSERT(!o->has_rows); /* So it is neither written nor wiped. */
+            id_map_put(&p->ids, o->id, o->id);
+        }
+    }
     TRY(give_ids(p));
     EACH_OBJECT(o, p)
     {
@@ -602,6 +639,10 @@ static struct status *put_objects(struct planning *p)
         /* Rows are written at a version above this one, and no job of the original comes along. */
         ASSERT(o->kind != KIND_TABLE || (o->table->version == 0 && o->table->changing_job == 0));
         ASSERT(!o->is_taken || p->wish->level != LEVEL_ROLE || o->kind >= KIND_ROLE);
+        const Sherd__V1__TableDesc *borrowed = borrowed_table(p, o);
+        if (borrowed != NULL) {
+            o->table->version = borrowed->version;
+        }
         TRY(o->is_taken ? object_put(p, o) : NULL);
         TRY(turn_share(p->d->f));
     }
@@ -666,7 +707,7 @@ static struct status *plan_objects(struct ddl *d, const struct restore_wish *wis
     TRY(wish->level == LEVEL_TABLE  ? choose_tables(p)
         : wish->level == LEVEL_ROLE ? choose_roles(p)
                                     : choose_databases(p));
-    TRY(wish->level == LEVEL_CLUSTER ? check_role_cycles(p) : NULL);
+    TRY(cut_role_cycles(p));
     TRY(cut_tables(p));
     TRY(choose_rest(p));
     TRY(renumber_all(p));

@@ -59,6 +59,7 @@ struct planning {
     struct id_map ids;     /* id in the backup: id here */
     struct id_map roles;   /* those here that are needed */
     struct object *at;     /* whose ids are being visited */
+    struct object *warned; /* the last one that was reported to use a missing object */
     uint32_t spare_ids;    /* RANGE_CODES ids that nothing will have; 0: not needed yet */
     struct object **named; /* RESTORE TABLE: of each target */
     struct key_set names;     /* for object_named() */
@@ -81,8 +82,10 @@ static inline bool table_has_trait(const struct planning *p, const struct object
 {
     return o->kind == KIND_TABLE && (id_map_get(&p->traits, o->id) & trait) != 0;
 }
-/* Removes what t cannot have: parents and heirs that are not restored, and the triggers and indexes whose
- * functions were temporary. */
+/* Removes unfinished indexes, and what dropped columns refer to. */
+void settle_table(struct arena *a, Sherd__V1__TableDesc *t);
+/* Removes what t cannot have: parents and heirs that are not restored, and the parts that use
+ * temporary objects. */
 void cut_missing(struct planning *p, Sherd__V1__TableDesc *t);
 /* The same for all tables that are taken. It also detaches partitions that new ids would invalidate. */
 struct status *cut_tables(struct planning *p) STATUS_MUST_CHECK;
@@ -101,7 +104,7 @@ void delete_replaced(struct planning *p);
 
 /* Binds every role to its namesake, and takes them all if the statement asks for that. */
 void bind_roles(struct planning *p);
-struct status *check_role_cycles(const struct planning *p) STATUS_MUST_CHECK;
+struct status *cut_role_cycles(const struct planning *p) STATUS_MUST_CHECK;
 struct status *choose_roles(struct planning *p) STATUS_MUST_CHECK;
 
 struct status *choose_tables(struct planning *p) STATUS_MUST_CHECK;

@@ -39,41 +39,63 @@ static const Sherd__V1__RoleDesc *role_afterwards(const struct planning *p, cons
     return o != NULL && o->is_taken ? o->role : catalog_role(p->d->catalog, slice_str(name));
 }
 
-/* The memberships of the backup and those of this cluster may form a cycle together. */
-static struct status *refuse_cycle(const struct planning *p, struct key_set *seen, const char *name)
+/* Adds the role and all roles that it will be a member of. */
+static struct status *find_groups(const struct planning *p, struct key_set *io, const char *name)
 {
-    const Sherd__V1__RoleDesc *role = role_afterwards(p, name);
-    int *is_done = NULL;
-    if (!key_set_add(seen, slice_str(name), &is_done)) {
-        return *is_done
-                   ? NULL
-                   : status_hint(status_sql(INVALID, "0LP01",
-                                            "role \"%s\" would become a member of itself", name),
-                                 "Revoke the membership that was granted since the backup.");
-    }
+    const Sherd__V1__RoleDesc *role =
+        key_set_add(io, slice_str(name), NULL) ? role_afterwards(p, name) : NULL;
     TRY(analyze_stack_check());
     for (size_t i = 0; role != NULL && i < role->n_member_of; i++) {
-        TRY(refuse_cycle(p, seen, role->member_of[i]));
+        TRY(find_groups(p, io, role->member_of[i]));
     }
-    *is_done = true;
     return NULL;
 }
 
-struct status *check_role_cycles(const struct planning *p)
+static void remove_name(char **names, size_t *io_count, const char *name)
 {
-    struct key_set seen;
-    key_set_init(&seen, p->d->a);
+    for (size_t i = *io_count; i-- > 0;) {
+        if (strcmp(names[i], name) == 0) {
+            names[i] = names[--*io_count];
+        }
+    }
+}
+
+/* The memberships of the backup and those of this cluster may form a cycle together. Somewhere it leads
+ * from a role that is restored to one that is not. */
+static struct status *cut_if_cycle(const struct planning *p, Sherd__V1__RoleDesc *r,
+                                   const char *group)
+{
+    SCOPED_ARENA(a);
+    const struct object *o = object_named(p, KIND_ROLE, 0, group);
+    struct key_set groups;
+    key_set_init(&groups, a);
+    TRY(o != NULL && o->is_taken ? NULL : find_groups(p, &groups, group));
+    if (key_set_find(&groups, slice_str(r->name)) == NULL) {
+        return NULL;
+    }
+    remove_name(r->member_of, &r->n_member_of, group);
+    remove_name(r->admin_of, &r->n_admin_of, group);
+    for (size_t i = r->n_options; i-- > 0;) {
+        if (strcmp(r->options[i]->role, group) == 0) {
+            r->options[i] = r->options[--r->n_options];
+        }
+    }
+    plan_tell(
+        p, status_hint(
+               status_sql(INVALID, "01000",
+                          "GRANT %s TO %s is left out: the role would become a member of itself",
+                          quote_name(a, group), quote_name(a, r->name)),
+               "To grant it, first revoke what makes \"%s\" a member of \"%s\".", group, r->name));
+    return NULL;
+}
+
+struct status *cut_role_cycles(const struct planning *p)
+{
     EACH_OBJECT(o, p)
     {
-        struct status *st =
-            o->kind == KIND_ROLE && o->is_taken ? refuse_cycle(p, &seen, o->name) : NULL;
-        if (st != NULL && p->wish->level == LEVEL_CLUSTER) { /* The data must come back anyway. */
-            plan_tell(p, status_hint(status_sql(INVALID, "01000", "%s", st->message),
-                                     "Revoke one of its memberships."));
-            status_free(st);
-            return NULL;
+        for (size_t i = o->kind == KIND_ROLE && o->is_taken ? o->role->n_member_of : 0; i-- > 0;) {
+            TRY(cut_if_cycle(p, o->role, o->role->member_of[i]));
         }
-        TRY(st);
     }
     return NULL;
 }
@@ -146,7 +168,6 @@ struct status *choose_roles(struct planning *p)
         }
         take_role(p, o);
     }
-    TRY(check_role_cycles(p));
     EACH_OBJECT(o, p)
     {
         if (o->kind == KIND_DATABASE) { /* for ALTER ROLE ... IN DATABASE */

@@ -2,6 +2,7 @@
 #include "restore.h"
 
 #include "ddl/copy/entries.h"
+#include "derived.h"
 #include "merge.h"
 #include "omitted.h"
 #include "refill.h"
@@ -15,6 +16,7 @@ struct filling {
     struct ddl *d;
     const Sherd__V1__TableDesc *old;
     struct omissions omitted;
+    struct derived *derived;
     struct refill out;
     struct refill_lane *unique; /* by the position of an index */
     struct id_map lanes;        /* oid of an index: its position, if it has such a lane */
@@ -26,15 +28,8 @@ struct filling {
 
 static struct status *recode(struct filling *w, struct slice *out)
 {
-    const struct value_ids ids = id_map_for_values(&w->x->ids, w->x->plan->is_of_other_cluster);
     struct entries *e = w->e;
-    for (size_t i = 0; i < e->t->n_columns; i++) {
-        if (e->t->columns[i]->dropped) {
-            e->row[i] = DATUM_NULL;
-        } else if (type_has_ids(e->t->columns[i]->type)) {
-            TRY(value_renumber(e->a, &ids, e->layout[i].type, &e->row[i]));
-        }
-    }
+    TRY(derived_renumber(w->derived, e->a, e->layout, e->row));
     buf_clear(w->bytes);
     row_encode(w->bytes, w->layout, (int)e->t->n_columns, e->row);
     *out = buf_slice(w->bytes);
@@ -140,6 +135,8 @@ struct status *restore_rows(struct fiber *f, const struct restore *x,
     ASSERT(t->n_columns == old->n_columns);
     ASSERT(t->version < VERSION_FILLED); /* It has not been published. */
     TRY(open_entries(&w, t));
+    w.derived = derived_open(f, x, t, &w.omitted);
+    w.is_recoded = table_computes_with_ids(t, find_in_catalog, d.catalog);
     for (size_t c = 0; c < t->n_columns; c++) {
         w.is_recoded |= t->columns[c]->dropped || old->columns[c]->has_missing ||
                         type_has_ids(t->columns[c]->type);
@@ -152,7 +149,7 @@ struct status *restore_rows(struct fiber *f, const struct restore *x,
     TRY(refill_close(f, &w.out, put_rows(f, &w, m, task, &stop)));
     for (size_t i = 1; i < t->n_indexes; i++) {
         if (w.unique[i].has_duplicate) {
-            TRY(omitted_add(&w.omitted, t, t->indexes[i], "two rows have the same key"));
+            TRY(omitted_add(&w.omitted, t, t->indexes[i]->oid, "two rows have the same key"));
         }
     }
     Sherd__V1__ArchivePiece done = SHERD__V1__ARCHIVE_PIECE__INIT;

@@ -4,10 +4,12 @@
 #include "analyze/analyze.h"
 #include "base/check.h"
 #include "base/turn.h"
+#include "catalog/dependency.h"
 #include "check/unpublished.h"
 #include "ddl/copy/holds.h"
 #include "ddl/outlook.h"
 #include "ddl/rows.h"
+#include "derived.h"
 #include "merge.h"
 #include "metadata/special_tables.h"
 #include "restore.h"
@@ -71,8 +73,8 @@ static struct status *sum_rows(struct fiber *f, const struct trial *x,
     SCOPED_ARENA(a);
     SCOPED_ARENA(of_row);
     SCOPED_BUF(encoded);
-    const struct value_ids ids =
-        id_map_for_values(&x->restore.ids, x->restore.plan->is_of_other_cluster);
+    struct omissions reported_later = {.a = a};
+    struct derived *derived = derived_open(f, &x->restore, t, &reported_later);
     struct row_source source = {.router = x->run->router, .moment = moment};
     const struct row_column *from = row_layout(a, stored);
     const struct row_column *to = row_layout(a, t);
@@ -96,10 +98,9 @@ static struct status *sum_rows(struct fiber *f, const struct trial *x,
         for (int c = 0; c < n; c++) {
             if (t->columns[c]->dropped || t->columns[c]->is_virtual) {
                 row[c] = DATUM_NULL;
-            } else if (stored != t && type_has_ids(to[c].type)) {
-                TRY(value_renumber(of_row, &ids, from[c].type, &row[c]));
             }
         }
+        TRY(stored != t ? derived_renumber(derived, of_row, from, row) : NULL);
         buf_clear(&encoded);
         row_encode(&encoded, to, n, row);
         out->sum += XXH3_64bits(encoded.data, encoded.len);
@@ -203,13 +204,17 @@ static struct status *take_turn(struct fiber *f, struct trial *x, size_t first, 
         st = restore_table_range(f, &x->restore, x->run, first, end);
     } while (job_retries(f, x->run, &st));
     TRY(st);
-    if (x->run->job->n_omitted > 0) {
-        const Sherd__V1__OmittedIndex *index = x->run->job->omitted[0];
-        const Sherd__V1__TableDesc *t = catalog_table_by_id(x->restore.d->catalog, index->table_id);
-        return status_detail(status_sql(INVALID, "55000",
-                                        "a restore cannot build an index of table \"%s\"",
-                                        name_of(x, t)),
-                             "The cause is: %s.", index->reason);
+    for (size_t i = 0; i < x->run->job->n_omitted; i++) {
+        const Sherd__V1__OmittedIndex *part = x->run->job->omitted[i];
+        const Sherd__V1__TableDesc *t = catalog_table_by_id(x->restore.d->catalog, part->table_id);
+        if (part->oid != t->id) { /* check_table() judges the values. */
+            return status_detail(status_sql(INVALID, "55000", "a restore cannot %s of table \"%s\"",
+                                            index_with_oid(t, part->oid) != NULL
+                                                ? "build an index"
+                                                : "keep a constraint",
+                                            name_of(x, t)),
+                                 "The cause is: %s.", part->reason);
+        }
     }
     x->totals->restore_ns += loop_clock_ns(loop) - began_ns;
     x->totals->turns++;

@@ -162,6 +162,9 @@ RESTORES = {restore_beside, restore_elsewhere, restore_cluster}
 # The intended differences: a pattern for the lines that a copy lacks (-) or gains (+), and the carriers.
 INTENDED = [
     (r"-temporary:", set(COPIES)),
+    # See DERIVED and TEMPORARY in generated.py.
+    (r".rows: .*\.numbered \(", set(COPIES)),
+    (r".(rows|dump): .*\.lodger ", BRANCHES | TEMPLATES | RESTORES),
     # A stream has one consumer and one position.
     (r"-slot:", set(COPIES)),
     (r"-subscription:", BRANCHES | TEMPLATES | RESTORES),

@@ -47,6 +47,16 @@ CHANGES = """ALTER <TABLE $t|TYPE @.e|TYPE @.p|TYPE @.r|DOMAIN @.d|SEQUENCE @.q|
     ALTER TYPE <@.e RENAME VALUE 'a' TO 'z'|@.e ADD VALUE 'x' AFTER 'a'|@.p ADD ATTRIBUTE o int CASCADE|@.p RENAME ATTRIBUTE n TO m CASCADE>
     DROP <TABLE $t|DOMAIN @.d|TYPE @.r> CASCADE
     <TRUNCATE $t CASCADE|DELETE FROM $t WHERE id = 2|REINDEX TABLE $t|ANALYZE $t>""".split("\n    ")
+# The numbers differ in a copy, where sherd_check() verifies them. A proof compares what they name.
+DERIVED = """CREATE TABLE @.numbered (c regclass, g bigint GENERATED ALWAYS AS (<c|'@.q'::regclass|coalesce(c, '@.q')>::oid) STORED
+    <|CHECK (g != 0)>) <|WITH (sharding = 'hash', shards = 2)>; CREATE INDEX ON @.numbered (<g|(g + 1)|c>);
+    INSERT INTO @.numbered VALUES ('@.q'), ('pg_class'), (NULL)"""
+# A copy lacks the temporary objects, and the table must work without them.
+TEMPORARY = """CREATE TEMP SEQUENCE @_q; CREATE TYPE pg_temp.@_e AS ENUM ('a'); CREATE DOMAIN pg_temp.@_d AS int;
+    CREATE FUNCTION pg_temp.@_f(int) RETURNS int IMMUTABLE RETURN 1;
+    CREATE TABLE @.lodger (id int <|CHECK (pg_temp.@_f(id) = 1)>, x <int DEFAULT nextval('@_q')|pg_temp.@_e DEFAULT 'a'|pg_temp.@_e[]>,
+    y <pg_temp.@_d|int DEFAULT pg_temp.@_f(1)|bool GENERATED ALWAYS AS (x IS NULL) STORED>);
+    CREATE INDEX ON @.lodger <(x, y)|(id) INCLUDE (x)|(id) WHERE x IS NULL|(pg_temp.@_f(id))>; INSERT INTO @.lodger VALUES (1)"""
 
 
 def table(rng, name, columns):
@@ -65,7 +75,7 @@ def table(rng, name, columns):
     yield f"INSERT INTO {name} VALUES " + ", ".join(f"({n}, {row})" for n, row in enumerate(rows))
 
 
-def generate(seed):
+def generate(seed, uses_temporary):
     rng = random.Random(seed)
     tables = {f"@.t{n}": {c: rng.choice(list(TYPES)) for c in "ab"} for n in range(2)}
 
@@ -79,6 +89,9 @@ def generate(seed):
         return re.sub(r"\$([a-z])", lambda m: words[m[1]], text).replace("@", f"g{seed}")
 
     create = [*BEGINNING, *(sql for item in tables.items() for sql in table(rng, *item)),
-              *rng.choices(ADDITIONS, k=7), *rng.choices(CHANGES, k=3)]
-    proof = ["SELECT id FROM $t WHERE $c = $v", "INSERT INTO $t (id, $c) VALUES (<1|7>, $v) RETURNING a::text, b::text"]
+              *rng.choices(ADDITIONS, k=7), DERIVED, *[TEMPORARY] * uses_temporary, *rng.choices(CHANGES, k=3)]
+    if any("BY HASH" in sql and " a @." in sql for sql in create):  # As in PostgreSQL, a dump changes the hashes of enums.
+        create = [sql for sql in create if "DETACH" not in sql]
+    proof = ["SELECT id FROM $t WHERE $c = $v", "INSERT INTO $t (id, $c) VALUES (<1|7>, $v) RETURNING a::text, b::text",
+             "SELECT c, g::regclass FROM @.numbered", "INSERT INTO @.lodger VALUES (2); SELECT id FROM @.lodger"]
     return Feature(f"seed {seed}", [fill(*x) for x in enumerate(create)], [fill(0, sql) for sql in proof], is_random=True)

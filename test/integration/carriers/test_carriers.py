@@ -5,7 +5,7 @@ import itertools
 import random
 import sys
 
-from carriers import COPIES, USES, WATCHERS, World, carry, drop_copies, standby
+from carriers import BRANCHES, COPIES, RESTORES, TEMPLATES, USES, WATCHERS, World, carry, drop_copies, standby
 from contents import FEATURES, expect_same, look
 from generated import generate
 from server import run_cases
@@ -59,7 +59,9 @@ def chain(features, carriers):
 def random_chains(seeds, copies):
     for first in range(0, len(seeds), SCHEMAS_PER_DATABASE):
         rng = random.Random(seeds[first])
-        yield chain([generate(s) for s in seeds[first:first + SCHEMAS_PER_DATABASE]], copies or rng.sample(COPIES, rng.randint(2, 3)))
+        carriers = copies or rng.sample(COPIES, rng.randint(2, 3))
+        uses_temporary = carriers[0] in BRANCHES | TEMPLATES | RESTORES  # As in PostgreSQL, a dump of that cannot be loaded.
+        yield chain([generate(s, uses_temporary) for s in seeds[first:first + SCHEMAS_PER_DATABASE]], carriers)
 
 
 def main():

@@ -42,6 +42,8 @@ def bad_indexes(a, b):
         CREATE TABLE saved AS SELECT * FROM spatial_ref_sys WHERE srid = 3857""")
     query(b.connect(), f"VERIFY ARCHIVE {backup(db, 'DATABASE maps')}")
     expect_text(said(db, f"VERIFY ARCHIVE {backup(db, 'TABLE t')}"), "WARNING", 'index "north"', "not verified")
+    for sql in (f"CREATE ARCHIVE few TO 'file://{ROOT}/few' FOR TABLE t", "BACKUP few", "VERIFY ARCHIVE few RESTORE", "DROP ARCHIVE few"):
+        query(db, sql)
     query(db, """CREATE FUNCTION f(int) RETURNS int IMMUTABLE RETURN $1; CREATE INDEX own ON plain (f(n));
                  CREATE FUNCTION pg_temp.f(int) RETURNS int IMMUTABLE RETURN $1; CREATE INDEX brief ON plain (pg_temp.f(n))""")
     expect_text(said(db, f"VERIFY ARCHIVE {backup(db, 'TABLE plain')}"), "WARNING", 'index "own"', 'index "brief"')
@@ -106,6 +108,52 @@ def partitions_by_ids(a, b):
     query(b.connect("logs"), "CREATE TABLE fresh PARTITION OF log DEFAULT; INSERT INTO log TABLE rest; DROP TABLE rest;"
                              "ALTER TABLE note VALIDATE CONSTRAINT note_t_fkey")
     expect_text(said(db, f"RESTORE TABLE note AS alone FROM {url}"), "FOREIGN KEY (t) REFERENCES public.log(t)")
+
+
+def derived_from_ids(a, b):
+    db = database(a, "derived", """
+        CREATE TABLE t (c regclass PRIMARY KEY, o oid, g bigint GENERATED ALWAYS AS (c::oid) STORED, CHECK (g = c::oid::bigint));
+        CREATE INDEX ON t (g); INSERT INTO t VALUES ('t', 't'::regclass);
+        CREATE TABLE fixed (g oid GENERATED ALWAYS AS ('t'::regclass::oid) STORED); INSERT INTO fixed DEFAULT VALUES;
+        CREATE DOMAIN just_t AS oid CHECK (VALUE = 't'::regclass::oid); CREATE TABLE typed (o just_t)""")
+    for sql in (f"CREATE ARCHIVE d TO 'file://{ROOT}/d' FOR DATABASE derived", "BACKUP d", "VERIFY ARCHIVE d RESTORE", "DROP ARCHIVE d"):
+        query(db, sql)
+    query(db, """ALTER TABLE t ADD CONSTRAINT equal CHECK (o = c::oid), ADD FOREIGN KEY (o) REFERENCES t;
+                 INSERT INTO typed SELECT o FROM t; CREATE TEXT SEARCH CONFIGURATION own (COPY = english);
+                 CREATE TABLE words (c regconfig, v tsvector GENERATED ALWAYS AS (to_tsvector(c, 'cat')) STORED);
+                 INSERT INTO words VALUES ('own'); ALTER TEXT SEARCH CONFIGURATION own DROP MAPPING FOR asciiword;
+                 CREATE TABLE keyed (c regclass, g oid GENERATED ALWAYS AS (c::oid) STORED PRIMARY KEY); INSERT INTO keyed VALUES ('t')""")
+    branched = said(a.connect(), "CREATE DATABASE twig TEMPLATE derived")
+    query(db, """CREATE TABLE log (c regclass) PARTITION BY LIST ((c::oid));
+                 CREATE TABLE of_t PARTITION OF log FOR VALUES IN ('t'::regclass::oid); INSERT INTO log VALUES ('t')""")
+    refused(a.connect(), "CREATE DATABASE never TEMPLATE derived", "0A000", "partitioned by ids")
+    restored = said(db, f"RESTORE DATABASE derived AS again FROM {backup(db, 'DATABASE derived')}")
+    expect_text(restored, '"of_t" in database "again" is no longer a partition')
+    for text, copy in (branched, a.connect("twig")), (restored, a.connect("again")):
+        expect_text(text, '"equal" as NOT VALID', '"t_o_fkey"', 'column "g" keeps its old values', "violates its domain")
+        same(query(db, "TABLE words"), query(copy, "TABLE words"))
+        same([("t", "t")], query(copy, "SELECT t.g::regclass, fixed.g::regclass FROM t, fixed"))
+        same([("equal",), ("t_o_fkey",)], query(copy, "SELECT conname FROM pg_constraint WHERE NOT convalidated ORDER BY 1"))
+        query(copy, "UPDATE keyed SET g = DEFAULT; DROP TABLE typed, words")
+        same([], query(copy, "SELECT * FROM sherd_check()"))
+
+
+def temporary_objects(a, b):
+    db = database(a, "brief", """
+        CREATE FUNCTION pg_temp.f(int) RETURNS int IMMUTABLE RETURN $1; CREATE TEMP SEQUENCE q; CREATE TYPE pg_temp.e AS ENUM ('a');
+        CREATE DOMAIN pg_temp.d AS int; CREATE DOMAIN lasting AS int DEFAULT pg_temp.f(1) CHECK (pg_temp.f(VALUE) > 0);
+        CREATE TABLE t (id int CHECK (pg_temp.f(id) > 0), n int DEFAULT nextval('q'), e pg_temp.e NOT NULL UNIQUE CHECK (e IS NOT NULL),
+                        d pg_temp.d CHECK (d::text <> 'e'), l lasting, g int GENERATED ALWAYS AS (pg_temp.f(id)) STORED);
+        INSERT INTO t (id, e, d) VALUES (1, 'a', 1); CREATE FUNCTION pg_temp.v() RETURNS event_trigger LANGUAGE plpgsql AS 'BEGIN END';
+        CREATE EVENT TRIGGER v ON sql_drop EXECUTE FUNCTION pg_temp.v()""")
+    url = backup(db, "DATABASE brief")
+    for server, name, sql in (a, "brief_1", "CREATE DATABASE brief_1 TEMPLATE brief"), (b, "brief", f"RESTORE DATABASE brief FROM {url}"):
+        expect_text(said(server.connect(), sql), '"t_id_check"', 'default of column "n"', 'WARNING:  column "e"', '"lasting_check"')
+        copy = server.connect(name)
+        query(copy, "INSERT INTO t VALUES (2)")
+        same([(1,) * 5, (2,) + (None,) * 4], query(copy, "TABLE t ORDER BY 1"))
+        same([("t_d_check",)], query(copy, "SELECT conname FROM pg_constraint WHERE conrelid = 't'::regclass"))
+        same([], query(copy, "SELECT * FROM sherd_check()"))
 
 
 def stored_ids(a, b):
@@ -254,7 +302,7 @@ def roles(a, b):
     query(db, "DROP ROLE team")
     expect_text(said(db, f"RESTORE ROLE team FROM {url}"), 'GRANT team TO "Ann.B"')
     query(db, 'GRANT "Ann.B" TO team')
-    refused(db, f'RESTORE ROLE "Ann.B" FROM {url}', "0LP01")
+    expect_text(said(db, f'RESTORE ROLE "Ann.B" FROM {url}'), 'WARNING:  GRANT team TO "Ann.B" is left out')
     restore_command(a, "--role", "team", "--role", "Ann.B", url.strip("'"))
     same(original, query(db, listing))
     refused(db, f"RESTORE ROLE nobody FROM {url}", "42704")
@@ -265,7 +313,8 @@ def roles(a, b):
     with Server(values=VALUES) as fresh:
         conn = fresh.start().connect()
         query(conn, "CREATE ROLE deputy ROLE sherd")
-        expect_text(said(conn, f"RESTORE CLUSTER FROM {backup(db, 'CLUSTER')}"), "WARNING", "member of itself")
+        expect_text(said(conn, f"RESTORE CLUSTER FROM {backup(db, 'CLUSTER')}"), "WARNING:  GRANT sherd TO deputy is left out")
+        same([(False,)], query(conn, "SELECT pg_has_role('deputy', 'sherd', 'MEMBER')"))
 
 
 def incomplete_roles(a, _):
@@ -293,7 +342,7 @@ def newest_backup_is_lost(a, b):
 
 if __name__ == "__main__":
     CASES = (roles, stored_ids, names_like_ids, replaced_database, extensions, statistics, children, past, partitions_by_ids, bad_indexes,
-             incomplete_roles, newest_backup_is_lost, takeover)
+             incomplete_roles, newest_backup_is_lost, derived_from_ids, temporary_objects, takeover)
     with tempfile.TemporaryDirectory(prefix="sherd-test-") as ROOT:
         VALUES = {"backup.directories": f"[{ROOT}]"}
         with Server(values=VALUES) as source, Server(values=VALUES) as elsewhere:

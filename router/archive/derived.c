@@ -1,0 +1,288 @@
+/* See derived.h. */
+#include "derived.h"
+
+#include "analyze/analyze.h"
+#include "analyze/routine/index_code.h"
+#include "base/loop/parking.h"
+#include "catalog/catalog_names.h"
+#include "catalog/definition.h"
+#include "catalog/extensions/reference_systems.h"
+#include "exec/exec.h"
+#include "sql/acl_item.h"
+
+struct derived {
+    struct fiber *f;
+    const struct restore *x;
+    const Sherd__V1__TableDesc *t;
+    struct omissions *omitted;
+    struct value_ids ids;
+    struct plan_env env;
+    struct type_io io;
+    struct eval_ctx eval;
+    struct table_write rules; /* analyzed when the first row needs them */
+    bool has_rules, has_constants;
+    struct batch row;
+    bool *is_changed; /* by ordinal */
+    size_t at;        /* the column that is being renumbered */
+    bool reads_change;
+};
+
+static bool selects_search(uint32_t oid)
+{
+    return type_is_user(oid) && (type_user_kind(oid) == USER_SEARCH_CONFIG ||
+                                 type_user_kind(oid) == USER_SEARCH_DICTIONARY);
+}
+
+bool computes_with_ids(const char *sql)
+{
+    struct id_scanner scanner = {.sql = sql};
+    struct id_token token;
+    while (id_scanner_next(&scanner, &token)) {
+        if (scanner.list_end != 0 && token.oid >= OID_FIRST_OF_USERS &&
+            !selects_search(token.oid)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool checks_compute_with_ids(Sherd__V1__ConstraintDesc *const *checks, size_t count)
+{
+    bool computes = false;
+    for (size_t i = 0; i < count; i++) {
+        computes |= computes_with_ids(checks[i]->check_sql);
+    }
+    return computes;
+}
+
+bool table_computes_with_ids(const Sherd__V1__TableDesc *t, descriptor_find find, const void *ctx)
+{
+    enum { LEVELS_MAX = 1000 }; /* A damaged backup may have a cycle. */
+    bool computes = checks_compute_with_ids(t->constraints, t->n_constraints);
+    for (size_t i = 0; i < t->n_columns; i++) {
+        computes |= !t->columns[i]->dropped && computes_with_ids(t->columns[i]->generated_sql);
+        const Sherd__V1__TypeDesc *domain = find(ctx, KIND_TYPE, id_of_oid(t->columns[i]->domain));
+        for (int n = 0; domain != NULL && n < LEVELS_MAX; n++) {
+            computes |= checks_compute_with_ids(domain->checks, domain->n_checks);
+            domain = find(ctx, KIND_TYPE, id_of_oid(domain->below));
+        }
+    }
+    for (int n = 0; t != NULL && n < LEVELS_MAX; n++) {
+        for (size_t i = 0; t->partition_key != NULL && i < t->partition_key->n_columns; i++) {
+            computes |= computes_with_ids(t->partition_key->columns[i]->sql);
+        }
+        t = find(ctx, KIND_TABLE, t->parent_id);
+    }
+    return computes;
+}
+
+const void *find_in_catalog(const void *catalog, enum object_kind kind, uint32_t id)
+{
+    return kind == KIND_TABLE ? (const void *)catalog_table_by_id(catalog, id)
+                              : catalog_type_by_id(catalog, id);
+}
+
+struct derived *derived_open(struct fiber *f, const struct restore *x,
+                             const Sherd__V1__TableDesc *t, struct omissions *omitted)
+{
+    struct arena *a = omitted->a;
+    struct derived *w = ARENA_NEW(a, struct derived);
+    *w = (struct derived){.f = f, .x = x, .t = t, .omitted = omitted};
+    w->ids = id_map_for_values(&x->ids, x->plan->is_of_other_cluster);
+    w->io = (struct type_io){.names = &database_names, .names_ctx = &w->env};
+    w->env = (struct plan_env){.router = x->d->router,
+                               .catalog = x->d->catalog,
+                               .database_id = t->database_id,
+                               .io = &w->io,
+                               .role = ROLE_FIRST,
+                               .is_replica = true,
+                               .fires_no_triggers = true};
+    w->eval = reference_eval_ctx(a, &w->env, NULL);
+    w->has_constants = table_computes_with_ids(t, find_in_catalog, x->d->catalog);
+    w->is_changed = ARENA_ARRAY(a, bool, t->n_columns);
+    w->row = (struct batch){.ncols = (int)t->n_columns, .nrows = 1, .cap = 1};
+    w->row.cols = ARENA_ARRAY(a, struct datum *, t->n_columns);
+    w->row.types = ARENA_ARRAY(a, uint32_t, t->n_columns);
+    return w;
+}
+
+static struct status *report(struct derived *w, uint32_t oid, const char *reason)
+{
+    for (int i = 0; i < w->omitted->n; i++) {
+        if (w->omitted->v[i]->oid == oid) {
+            return NULL;
+        }
+    }
+    return omitted_add(w->omitted, w->t, oid, reason);
+}
+
+static struct status *analyze_rules(struct derived *w)
+{
+    Sherd__V1__TableDesc *bare = ARENA_NEW(w->omitted->a, Sherd__V1__TableDesc);
+    *bare = *w->t;
+    bare->n_indexes = 1;
+    w->has_rules = true;
+    struct status *st = table_write_make(w->f, &w->env, w->omitted->a, bare, NULL, &w->rules);
+    if (!error_is_of_data(st)) {
+        return st;
+    }
+    w->rules = (struct table_write){0};
+    const char *reason = arena_strdup(w->omitted->a, st->message);
+    status_free(st);
+    return report(w, w->t->id, reason);
+}
+
+static void see_column(void *ctx, int ordinal)
+{
+    struct derived *w = ctx;
+    w->reads_change |= w->is_changed[ordinal];
+}
+
+/* sql is NULL if e is made of several texts. */
+static bool may_differ(struct derived *w, const struct expr *e, const char *sql)
+{
+    w->reads_change = w->has_constants && (sql == NULL || computes_with_ids(sql));
+    expr_vars(e, see_column, w);
+    return w->reads_change;
+}
+
+static struct status *evaluate(struct derived *w, const struct expr *e, struct datum *out,
+                               bool *out_failed)
+{
+    bool was_allowed = fiber_allow_parking(true);
+    struct status *st = expr_eval(&w->eval, e, &w->row, NULL, 1, out);
+    (void)fiber_allow_parking(was_allowed);
+    *out_failed = error_is_of_data(st) && status_consume(st);
+    return *out_failed ? NULL : st;
+}
+
+/* A new value of such a column could conflict with other rows, which only a statement can check. */
+static bool is_in_key(const Sherd__V1__TableDesc *t, uint32_t ordinal)
+{
+    bool is = false;
+    for (size_t i = 0; i < t->n_indexes; i++) {
+        const Sherd__V1__IndexDesc *ix = t->indexes[i];
+        is |= (i == 0 || ix->unique || ix->exclude_method[0] != '\0') &&
+              index_has_column(ix, ordinal);
+    }
+    for (size_t i = 0; i < t->n_constraints; i++) {
+        const Sherd__V1__ConstraintDesc *key = t->constraints[i];
+        for (size_t k = 0; key->ref_table_id != 0 && k < key->n_ordinals; k++) {
+            is |= key->ordinals[k] == ordinal;
+        }
+    }
+    return is;
+}
+
+static struct status *generate(struct derived *w, const struct set_item *rule, struct datum *io)
+{
+    const Sherd__V1__ColumnDesc *c = w->t->columns[rule->ordinal];
+    if (!may_differ(w, rule->value, c->generated_sql)) {
+        return NULL;
+    }
+    SCOPED_BUF(before);
+    SCOPED_BUF(after);
+    struct datum value = DATUM_NULL;
+    bool failed = expr_calls_unsealed(rule->value); /* Such a call needs a session. */
+    TRY(failed ? NULL : evaluate(w, rule->value, &value, &failed));
+    if (!failed) {
+        row_encode(&before, &w->rules.row_columns[c->ordinal], 1, io);
+        row_encode(&after, &w->rules.row_columns[c->ordinal], 1, &value);
+        if (slice_eq(buf_slice(&before), buf_slice(&after))) {
+            return NULL;
+        }
+    }
+    if (failed || (value.is_null && c->not_null) || is_in_key(w->t, c->ordinal)) {
+        return report(
+            w, w->t->id,
+            arena_printf(w->eval.arena, "generated column \"%s\" keeps its old values", c->name));
+    }
+    *io = value;
+    w->is_changed[c->ordinal] = true;
+    return NULL;
+}
+
+/* k is NULL for a domain. As in sherd_check(), only immutable conditions are expected to hold. */
+static struct status *test_check(struct derived *w, const Sherd__V1__ConstraintDesc *k,
+                                 const struct expr *e)
+{
+    if ((k != NULL && !k->validated) || !may_differ(w, e, k != NULL ? k->check_sql : NULL) ||
+        expr_is_stable(e) || expr_is_volatile(e)) {
+        return NULL;
+    }
+    if (expr_calls_unsealed(e)) {
+        return report(w, w->t->id, "a check that calls a function was not tested again");
+    }
+    struct datum holds = DATUM_NULL;
+    bool failed = false;
+    TRY(evaluate(w, e, &holds, &failed));
+    if (!failed && (holds.is_null || holds.i != 0)) {
+        return NULL;
+    }
+    return k != NULL ? report(w, k->oid, "a row violates a check under the new ids of objects")
+                     : report(w, w->t->id, "a value violates its domain");
+}
+
+static struct status *test_bound(struct derived *w)
+{
+    if (w->rules.bound == NULL || !may_differ(w, w->rules.bound, NULL)) {
+        return NULL;
+    }
+    struct datum holds = DATUM_NULL;
+    bool failed = false;
+    TRY(evaluate(w, w->rules.bound, &holds, &failed));
+    if (!failed && !holds.is_null && holds.i != 0) {
+        return NULL;
+    }
+    if (w->x->plan->manifest[0] == '\0') { /* It is a copy, whose original can be changed. */
+        return status_new(
+            UNSUPPORTED,
+            "the parent of table \"%s\" is partitioned by ids of objects, which differ in a copy; "
+            "partition it by list on the column itself",
+            w->t->name);
+    }
+    return report(w, w->t->parent_id, "its parent is partitioned by ids of objects, which change");
+}
+
+static uint32_t map_type(const void *ctx, uint32_t oid)
+{
+    const struct derived *w = ctx;
+    return w->ids.map(w->ids.ctx, oid);
+}
+
+static uint32_t map_value(const void *ctx, uint32_t oid)
+{
+    const struct derived *w = ctx;
+    uint32_t fresh = w->ids.map_value(w->ids.ctx, oid);
+    w->is_changed[w->at] |= fresh != oid && !selects_search(oid);
+    return fresh;
+}
+
+struct status *derived_renumber(struct derived *w, struct arena *a, const struct row_column *from,
+                                struct datum *row)
+{
+    const struct value_ids ids = {map_type, map_value, w};
+    bool has_changes = w->has_constants;
+    w->eval.arena = w->row.arena = a;
+    for (size_t i = 0; i < w->t->n_columns; i++) {
+        w->at = i;
+        w->is_changed[i] = false;
+        w->row.cols[i] = &row[i];
+        w->row.types[i] = w->t->columns[i]->type;
+        row[i] = w->t->columns[i]->dropped ? DATUM_NULL : row[i];
+        TRY(value_renumber(a, &ids, from[i].type, &row[i]));
+        has_changes |= w->is_changed[i];
+    }
+    /* All routers must give a key the same value. */
+    if (!has_changes || !version_has(meta_version(w->env.router->meta), FEATURE_RESTORE_OPTIONS)) {
+        return NULL;
+    }
+    TRY(w->has_rules ? NULL : analyze_rules(w));
+    for (int i = 0; i < w->rules.ngenerated - w->rules.nvirtual; i++) {
+        TRY(generate(w, &w->rules.generated[i], &row[w->rules.generated[i].ordinal]));
+    }
+    for (int i = 0; i < w->rules.nchecks; i++) {
+        TRY(test_check(w, w->rules.checks[i], w->rules.check_exprs[i]));
+    }
+    return test_bound(w);
+}

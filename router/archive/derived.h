@@ -1,0 +1,29 @@
+/*
+ * Gives a row the new ids of a restore, and follows what is derived from them. Generated columns are
+ * computed again, and checks and partition bounds are tested again, if an id that they read has changed.
+ *
+ * What no longer holds is reported as an omission (omitted.h). Its oid is that of a check constraint, that
+ * of the parent for a partition's bound, or that of the table for a value that needs the user's attention.
+ */
+#ifndef ROUTER_ARCHIVE_DERIVED_H
+#define ROUTER_ARCHIVE_DERIVED_H
+
+#include "omitted.h"
+
+/* Whether the expression uses an id as a value. That of a search configuration only selects it. */
+bool computes_with_ids(const char *sql);
+/* Returns the descriptor of a table or a type, or NULL. */
+typedef const void *(*descriptor_find)(const void *ctx, enum object_kind kind, uint32_t id);
+const void *find_in_catalog(const void *catalog, enum object_kind kind, uint32_t id);
+/* Whether a generated column, a check, a domain or a partition key that applies to t uses an id so. */
+bool table_computes_with_ids(const Sherd__V1__TableDesc *t, descriptor_find find, const void *ctx);
+
+struct derived;
+/* For the restored table t. It lives in the arena of `omitted`, to which it reports. */
+struct derived *derived_open(struct fiber *f, const struct restore *x,
+                             const Sherd__V1__TableDesc *t, struct omissions *omitted);
+/* `from` is the layout that the row was decoded with. */
+struct status *derived_renumber(struct derived *w, struct arena *a, const struct row_column *from,
+                                struct datum *row) STATUS_MUST_CHECK;
+
+#endif
