@@ -5,7 +5,6 @@
  */
 #include "branch.h"
 #include "ddl/copy/branch_spans.h"
-#include "derived.h"
 #include "restore_schedules.h"
 
 #include "base/buggify.h"
@@ -35,15 +34,11 @@ const char *branch_copy_reason(const Sherd__V1__TableDesc *t)
     for (size_t i = 0; i < t->n_columns; i++) {
         const Sherd__V1__ColumnDesc *c = t->columns[i];
         bool is_indexed_expression = index_has_expr(t, c->ordinal);
-        if (((!c->dropped || is_indexed_expression) && type_has_ids(c->type)) ||
-            (is_indexed_expression && computes_with_ids(c->generated_sql))) {
+        if ((!c->dropped || is_indexed_expression) && type_has_ids(c->type)) {
             return holds_ids;
         }
     }
     for (size_t i = 0; i < t->n_indexes; i++) {
-        if (computes_with_ids(t->indexes[i]->where_sql)) {
-            return holds_ids;
-        }
         if (status_consume(index_order_check(t->indexes[i]))) {
             return "One of its indexes was built with another version of ICU, libstemmer, GEOS or "
                    "PROJ.";

@@ -33,24 +33,45 @@ static bool selects_search(uint32_t oid)
                                  type_user_kind(oid) == USER_SEARCH_DICTIONARY);
 }
 
-bool computes_with_ids(const char *sql)
+/* Whether the text, or the bound body of an immutable function that it calls, uses an id as a value. */
+static bool computes_with_ids(const char *sql, descriptor_find find, const void *ctx)
 {
-    struct id_scanner scanner = {.sql = sql};
-    struct id_token token;
-    while (id_scanner_next(&scanner, &token)) {
-        if (scanner.list_end != 0 && token.oid >= OID_FIRST_OF_USERS &&
-            !selects_search(token.oid)) {
-            return true;
+    if (sql[0] == '\0') {
+        return false;
+    }
+    SCOPED_ARENA(a);
+    struct id_map seen = {.a = a};
+    struct text {
+        const char *sql;
+        struct text *next;
+    } first = {sql, NULL};
+    for (struct text *at = &first; at != NULL; at = at->next) {
+        struct id_scanner scanner = {.sql = at->sql};
+        struct id_token token;
+        while (id_scanner_next(&scanner, &token)) {
+            if (scanner.list_end != 0 && token.oid >= OID_FIRST_OF_USERS &&
+                !selects_search(token.oid)) {
+                return true;
+            }
+            const Sherd__V1__RoutineDesc *r =
+                id_map_get(&seen, token.oid) == 0 ? find(ctx, KIND_ROUTINE, token.oid) : NULL;
+            id_map_put(&seen, token.oid, 1);
+            for (size_t i = 0; r != NULL && r->volatility == 'i' && i < r->n_statements; i++) {
+                struct text *body = ARENA_NEW(a, struct text);
+                *body = (struct text){r->statements[i]->query_sql, at->next};
+                at->next = body;
+            }
         }
     }
     return false;
 }
 
-static bool checks_compute_with_ids(Sherd__V1__ConstraintDesc *const *checks, size_t count)
+static bool checks_compute_with_ids(Sherd__V1__ConstraintDesc *const *checks, size_t count,
+                                    descriptor_find find, const void *ctx)
 {
     bool computes = false;
     for (size_t i = 0; i < count; i++) {
-        computes |= computes_with_ids(checks[i]->check_sql);
+        computes |= computes_with_ids(checks[i]->check_sql, find, ctx);
     }
     return computes;
 }
@@ -58,18 +79,21 @@ static bool checks_compute_with_ids(Sherd__V1__ConstraintDesc *const *checks, si
 bool table_computes_with_ids(const Sherd__V1__TableDesc *t, descriptor_find find, const void *ctx)
 {
     enum { LEVELS_MAX = 1000 }; /* A damaged backup may have a cycle. */
-    bool computes = checks_compute_with_ids(t->constraints, t->n_constraints);
+    bool computes = checks_compute_with_ids(t->constraints, t->n_constraints, find, ctx);
     for (size_t i = 0; i < t->n_columns; i++) {
-        computes |= !t->columns[i]->dropped && computes_with_ids(t->columns[i]->generated_sql);
+        computes |= computes_with_ids(t->columns[i]->generated_sql, find, ctx);
         const Sherd__V1__TypeDesc *domain = find(ctx, KIND_TYPE, id_of_oid(t->columns[i]->domain));
         for (int n = 0; domain != NULL && n < LEVELS_MAX; n++) {
-            computes |= checks_compute_with_ids(domain->checks, domain->n_checks);
+            computes |= checks_compute_with_ids(domain->checks, domain->n_checks, find, ctx);
             domain = find(ctx, KIND_TYPE, id_of_oid(domain->below));
         }
     }
+    for (size_t i = 0; i < t->n_indexes; i++) {
+        computes |= computes_with_ids(t->indexes[i]->where_sql, find, ctx);
+    }
     for (int n = 0; t != NULL && n < LEVELS_MAX; n++) {
         for (size_t i = 0; t->partition_key != NULL && i < t->partition_key->n_columns; i++) {
-            computes |= computes_with_ids(t->partition_key->columns[i]->sql);
+            computes |= computes_with_ids(t->partition_key->columns[i]->sql, find, ctx);
         }
         t = find(ctx, KIND_TABLE, t->parent_id);
     }
@@ -78,6 +102,9 @@ bool table_computes_with_ids(const Sherd__V1__TableDesc *t, descriptor_find find
 
 const void *find_in_catalog(const void *catalog, enum object_kind kind, uint32_t id)
 {
+    if (kind == KIND_ROUTINE) {
+        return catalog_routine_by_id(catalog, id);
+    }
     return kind == KIND_TABLE ? (const void *)catalog_table_by_id(catalog, id)
                               : catalog_type_by_id(catalog, id);
 }
@@ -121,6 +148,7 @@ static struct status *analyze_rules(struct derived *w)
     Sherd__V1__TableDesc *bare = ARENA_NEW(w->omitted->a, Sherd__V1__TableDesc);
     *bare = *w->t;
     bare->n_indexes = 1;
+    bare->index_code = NULL;
     w->has_rules = true;
     struct status *st = table_write_make(w->f, &w->env, w->omitted->a, bare, NULL, &w->rules);
     if (!error_is_of_data(st)) {
@@ -141,7 +169,8 @@ static void see_column(void *ctx, int ordinal)
 /* sql is NULL if e is made of several texts. */
 static bool may_differ(struct derived *w, const struct expr *e, const char *sql)
 {
-    w->reads_change = w->has_constants && (sql == NULL || computes_with_ids(sql));
+    w->reads_change = w->has_constants &&
+                      (sql == NULL || computes_with_ids(sql, find_in_catalog, w->env.catalog));
     expr_vars(e, see_column, w);
     return w->reads_change;
 }

@@ -10,12 +10,11 @@
 
 #include "omitted.h"
 
-/* Whether the expression uses an id as a value. That of a search configuration only selects it. */
-bool computes_with_ids(const char *sql);
-/* Returns the descriptor of a table or a type, or NULL. */
+/* Returns the descriptor of a table, a type or a routine, or NULL. */
 typedef const void *(*descriptor_find)(const void *ctx, enum object_kind kind, uint32_t id);
 const void *find_in_catalog(const void *catalog, enum object_kind kind, uint32_t id);
-/* Whether a generated column, a check, a domain or a partition key that applies to t uses an id so. */
+/* Whether a generated column, an index, a check, a domain or a partition key of t uses a constant id as a
+ * value. That of a search configuration only selects it. */
 bool table_computes_with_ids(const Sherd__V1__TableDesc *t, descriptor_find find, const void *ctx);
 
 struct derived;

@@ -190,7 +190,7 @@ static struct status *read_table(struct planning *p, struct object *o)
         o->old_table = memcpy(ARENA_NEW(p->d->a, Sherd__V1__TableDesc), o->table, sizeof(*o->table));
         o->copy_reason = branch_copy_reason(o->table);
         if (o->copy_reason == NULL && table_computes_with_ids(o->table, find_in_backup, p)) {
-            o->copy_reason = "A generated column or a constraint uses the id of an object.";
+            o->copy_reason = "Its expressions contain the ids of objects.";
         }
     }
     if (o->old_table == NULL || o->copy_reason != NULL) {
@@ -228,7 +228,7 @@ static struct status *read_objects(struct planning *p)
     classify_tables(p);
     EACH_OBJECT(o, p)
     {
-        if (o->kind == KIND_TABLE || o->kind == KIND_TYPE) { /* for find_in_backup() */
+        if (o->kind >= KIND_TABLE && o->kind <= KIND_TYPE) { /* for find_in_backup() */
             id_map_put(&p->owners, o->id, (uint32_t)(o - p->all.v) + 1);
         }
     }

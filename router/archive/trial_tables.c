@@ -296,6 +296,14 @@ struct status *trial_tables(struct fiber *f, struct job_run *run, const struct c
             too_large = end++;
         }
     }
+    for (size_t i = 0; i < run->job->n_omitted; i++) {
+        const Sherd__V1__OmittedIndex *part = run->job->omitted[i];
+        job_notice(run->active,
+                   status_sql(INVALID, "01000",
+                              "in a restore of table \"%s\", ids of objects change, and %s",
+                              name_of(&x, catalog_table_by_id(d.catalog, part->table_id)),
+                              part->reason));
+    }
     if (too_large < count) {
         return status_sql(LIMIT, "53100",
                           "a trial restore of table \"%s\" needs %.0f MB of free space; "

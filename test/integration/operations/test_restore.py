@@ -114,10 +114,13 @@ def derived_from_ids(a, b):
     db = database(a, "derived", """
         CREATE TABLE t (c regclass PRIMARY KEY, o oid, g bigint GENERATED ALWAYS AS (c::oid) STORED, CHECK (g = c::oid::bigint));
         CREATE INDEX ON t (g); INSERT INTO t VALUES ('t', 't'::regclass);
+        CREATE FUNCTION f(oid) RETURNS oid IMMUTABLE RETURN coalesce($1, 't'::regclass::oid); CREATE INDEX ON t (f(o));
+        CREATE TABLE called (o oid, h oid GENERATED ALWAYS AS (f(o)) STORED); INSERT INTO called DEFAULT VALUES;
         CREATE TABLE fixed (g oid GENERATED ALWAYS AS ('t'::regclass::oid) STORED); INSERT INTO fixed DEFAULT VALUES;
         CREATE DOMAIN just_t AS oid CHECK (VALUE = 't'::regclass::oid); CREATE TABLE typed (o just_t)""")
     for sql in (f"CREATE ARCHIVE d TO 'file://{ROOT}/d' FOR DATABASE derived", "BACKUP d", "VERIFY ARCHIVE d RESTORE", "DROP ARCHIVE d"):
         query(db, sql)
+    expect_text("".join(db.notices), 'column "h" keeps')
     query(db, """ALTER TABLE t ADD CONSTRAINT equal CHECK (o = c::oid), ADD FOREIGN KEY (o) REFERENCES t;
                  INSERT INTO typed SELECT o FROM t; CREATE TEXT SEARCH CONFIGURATION own (COPY = english);
                  CREATE TABLE words (c regconfig, v tsvector GENERATED ALWAYS AS (to_tsvector(c, 'cat')) STORED);
@@ -130,11 +133,11 @@ def derived_from_ids(a, b):
     restored = said(db, f"RESTORE DATABASE derived AS again FROM {backup(db, 'DATABASE derived')}")
     expect_text(restored, '"of_t" in database "again" is no longer a partition')
     for text, copy in (branched, a.connect("twig")), (restored, a.connect("again")):
-        expect_text(text, '"equal" as NOT VALID', '"t_o_fkey"', 'column "g" keeps its old values', "violates its domain")
+        expect_text(text, '"equal" as NOT VALID', '"t_o_fkey"', 'column "g" keeps', 'column "h" keeps', "violates its domain")
         same(query(db, "TABLE words"), query(copy, "TABLE words"))
         same([("t", "t")], query(copy, "SELECT t.g::regclass, fixed.g::regclass FROM t, fixed"))
         same([("equal",), ("t_o_fkey",)], query(copy, "SELECT conname FROM pg_constraint WHERE NOT convalidated ORDER BY 1"))
-        query(copy, "UPDATE keyed SET g = DEFAULT; DROP TABLE typed, words")
+        query(copy, "UPDATE keyed SET g = DEFAULT; UPDATE called SET h = DEFAULT; DROP TABLE typed, words")
         same([], query(copy, "SELECT * FROM sherd_check()"))
 
 
