@@ -313,8 +313,8 @@ static bool print_notifications(struct shell *sh, struct arena *a)
 {
     const struct sherd_notification *n = NULL;
     sherd_error *e = NULL;
-    while (sh->abort_code == 0 &&
-           (e = sherd_next_notification(sh->connection, 0, &n)) == NULL && n != NULL) {
+    while (sh->abort_code == 0 && (e = sherd_next_notification(sh->connection, 0, &n)) == NULL &&
+           n != NULL) {
         const char *payload =
             *n->payload != '\0' ? arena_printf(a, " with payload \"%s\"", n->payload) : "";
         (void)fprintf(

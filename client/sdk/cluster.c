@@ -184,7 +184,9 @@ static bool is_better(const struct node *n, const struct node *than)
 static bool is_among(const struct node *n, const struct buf *nodes)
 {
     for (size_t at = 0; at < nodes->len; at += sizeof(void *)) {
-        if (memcmp(nodes->data + at, &n, sizeof(void *)) == 0) {
+        const struct node *listed;
+        memcpy(&listed, nodes->data + at, sizeof(listed));
+        if (listed == n) {
             return true;
         }
     }

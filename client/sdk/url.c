@@ -1,6 +1,8 @@
 /* Connection URLs. An error never repeats the URL, which may hold a password. */
 #include "internal.h"
 
+#include "base/check.h"
+
 #include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
@@ -75,6 +77,7 @@ static const char **text_option(struct sherd_options *o, const char *name)
 
 static struct status *take_parameter(struct url *u, const char *name, const char *value)
 {
+    ASSERT(u != NULL);
     const char **field = text_option(&u->parts, name);
     if (field != NULL) {
         *field = value;

@@ -1,6 +1,7 @@
 /* Turns findings into result rows: names the problem, the row and the remedy. */
 #include "checker.h"
 
+#include "base/check.h"
 #include "base/scoped.h"
 #include "catalog/names.h"
 #include "exec/exec.h"
@@ -139,6 +140,7 @@ static const char *remedy(struct checker *c, const struct finding *found)
 {
     struct arena *a = c->row_arena;
     const Sherd__V1__TableDesc *t = found->table;
+    ASSERT(t != NULL || found->problem == PROBLEM_REFERENCE || found->problem == PROBLEM_NAME);
     switch (found->problem) {
     case PROBLEM_MISSING_ENTRY:
     case PROBLEM_STALE_ENTRY:
@@ -175,7 +177,8 @@ static const char *remedy(struct checker *c, const struct finding *found)
     case PROBLEM_REFERENCE:
         return "Alter the object or create it again, or restore the database from a backup.";
     case PROBLEM_NAME:
-        return "Back up the database and restore it under another name, which rebuilds the entries.";
+        return "Back up the database and restore it under another name, which rebuilds the "
+               "entries.";
     case PROBLEM_DENIED:
         return "Run the check as a role that may read all rows, such as a superuser.";
     case PROBLEM_CHANGED:

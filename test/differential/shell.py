@@ -18,10 +18,10 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "integration"))
 
-from cluster import BIN, query
-from postgres import programs
-from server import Server
-from shell_scripts import Generator
+from cluster import BIN, query  # noqa: E402
+from postgres import programs  # noqa: E402
+from server import Server  # noqa: E402
+from shell_scripts import Generator  # noqa: E402
 
 SCHEMA = """
 CREATE SCHEMA scratch; CREATE TABLE t (v text); CREATE TABLE scratch.t (v text);
