@@ -198,6 +198,28 @@
     X(inner.client_portals, UNSEEN, OWN, ALONG, "") \
     X(inner.oldest_cursor, UNSEEN, OWN, ALONG, "")
 
+/*
+ * What becomes of a field when libsherd replaces a lost session (session/client_state.c). Each field
+ * above that is RESTORED, COMPARED or FORBIDS must be named here.
+ *   LOST(field, c, "what")  If c holds, a call fails and names it, and a pool does not hand it on.
+ *   SAFE("why", fields...)  The program cannot get another result without an error.
+ */
+#define SESSION_FAILOVER(LOST, SAFE) \
+    LOST(advisory, advisory_is_held(s, false), "advisory locks") \
+    LOST(temp_schema, has_temporary_objects(s), "temporary objects") \
+    LOST(portals, has_held_cursors(s), "cursors") \
+    LOST(prepared, has_sql_statements(s), "statements of PREPARE") \
+    LOST(slots, s->slots != NULL, "replication slots") \
+    LOST(random, s->random.is_seeded, "random seed") \
+    SAFE("restored, and then compared by digests", settings, encoding, tenant) \
+    SAFE("restored, and a call reports the gap", notify) \
+    SAFE("currval() and lastval() fail", sequences, last_sequence) \
+    SAFE("it only makes names unique", inner.unnamed_cursors) \
+    SAFE("it ends with the transaction, whose loss is reported", undo, undo_count, descriptors, \
+         txn, schema, deferred, state, modes, has_modes, block_has_query, txn_now_us, xid, \
+         has_txn_number, imported_snapshot, slot_moved_before, exported_snapshot, savepoints, \
+         text, inner.notices, inner.now_us)
+
 #define TXN_FIELDS(X) \
     X(link, FIXED, OWN, NEVER, "") \
     X(router, FIXED, OWN, NEVER, "") \

@@ -108,6 +108,7 @@ static void take_reply(struct call *k, Sherd__V1__ExecuteReply *m)
 {
     sherd_connection *c = k->connection;
     k->has_replies = true;
+    c->is_unused = false;
     take_state(c, m);
     if (m->session_locks == LOCKS_UNKNOWN && strcasestr(k->text, "advisory_lock") != NULL) {
         c->locks = LOCKS_UNKNOWN; /* A server of 0.9.1 does not say. */
@@ -278,7 +279,12 @@ static void take_answer(struct call *k, struct status *st)
         take_error(k, st);
     } else if (k->stage == CALL_PREPARING) {
         k->needed[k->needed_at]->epoch = c->epoch;
-        send_next(k);
+        st = state_take_prepared(k->needed[k->needed_at], k->answer);
+        if (st != NULL) {
+            end(k, st);
+        } else {
+            send_next(k);
+        }
     } else {
         if (st == NULL) {
             const Sherd__V1__ExecuteReply *m = k->answer;

@@ -22,7 +22,7 @@ struct status *connection_create(struct cluster *k, sherd_pool *pool, sherd_conn
     c->pool = pool;
     c->poller = grpc_poller_create();
     c->address = "";
-    c->may_reconnect = true;
+    c->may_reconnect = c->is_unused = true;
     c->transaction = SHERD_IDLE;
     pthread_mutex_init(&c->lock, NULL);
     list_head_init(&c->link);
@@ -123,10 +123,12 @@ sherd_error *sherd_reset(sherd_connection *c)
     }
     bool may_reconnect = c->may_reconnect;
     c->may_reconnect = false;
-    if (status_consume(clean_session(c)) || c->session.node == NULL || c->has_listened) {
+    if (status_consume(clean_session(c)) || c->session.node == NULL || c->has_listened ||
+        c->state->n_unrestorable > 0) {
         start_afresh(c);
     }
     c->has_unknown_state = false;
+    c->is_unused = true;
     c->may_reconnect = may_reconnect;
     return NULL;
 }

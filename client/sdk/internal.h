@@ -82,6 +82,7 @@ struct prepared {
     struct arena *arena; /* in which it lives */
     Sherd__V1__PrepareStatementRequest request;
     uint64_t epoch; /* of the connection, when the server last prepared it */
+    uint64_t digest; /* of its meaning then; or 0 */
 };
 
 struct notification {
@@ -114,6 +115,7 @@ struct sherd_connection {
     Sherd__V1__SessionState *state;
     Sherd__V1__SessionLocks locks;
     bool has_unknown_state; /* There may be more than `state` says. */
+    bool is_unused; /* Nothing has run since it was opened or reset, so any new session will do. */
     struct list prepared;
     uint64_t epoch; /* grows when the server forgets the prepared statements */
     struct list notifications;
@@ -149,8 +151,11 @@ void state_clear(sherd_connection *c);
 /* For a server that reports no state: takes a statement of the text `sql` that has ended with `tag`. */
 void state_guess(sherd_connection *c, const char *sql, const char *tag);
 bool state_is_restorable(const sherd_connection *c);
-/* The error 57P01 for what a new session will lack, which is then forgotten; or NULL. */
-struct status *state_take_loss(sherd_connection *c) STATUS_MUST_CHECK;
+/* The error 57P01 for what a new session will lack, which is then forgotten; or NULL. `next` is the
+ * state of that session, if it is known. */
+struct status *state_take_loss(sherd_connection *c, const Sherd__V1__SessionState *next) STATUS_MUST_CHECK;
+/* Takes the server's answer to preparing p. Returns 57P01 if the statement has changed its meaning. */
+struct status *state_take_prepared(struct prepared *p, const Sherd__V1__PrepareStatementReply *m) STATUS_MUST_CHECK;
 
 /* ---- call.c: one request, and the reader of its replies ---- */
 

@@ -304,7 +304,7 @@ static void adopt(sherd_connection *c)
     pthread_mutex_unlock(&c->lock);
     d->session = (struct session){0};
     open_hold(s);
-    c->loss = with_reason(c, state_take_loss(c));
+    c->loss = with_reason(c, state_take_loss(c, d->state));
     if (s->has_reports) {
         state_take(c, d->state);
     } else {
@@ -448,7 +448,7 @@ static struct status *refuse_new_session(sherd_connection *c)
         return NULL;
     }
     c->state->listens = false;
-    struct status *st = state_take_loss(c);
+    struct status *st = state_take_loss(c, NULL);
     c->state->listens = listens;
     if (listens) {
         grpc_poller_wake(c->poller);

@@ -1,7 +1,8 @@
 /*
  * What a connection knows of its session's state, for the session that may replace it. The server
  * reports that state. For servers before release 0.11 it is guessed from the statements, and in
- * doubt it counts as lost.
+ * doubt it counts as lost. A restored session or statement is compared with the old one by the
+ * server's digests, so that whatever restoring has missed becomes an error.
  */
 #include "internal.h"
 
@@ -86,14 +87,39 @@ static void list_loss(struct buf *list, bool is_lost, const char *what)
     }
 }
 
+static const uint64_t *find_digest(const Sherd__V1__SessionState *state, const char *name)
+{
+    for (size_t i = 0; i < state->n_digests; i++) {
+        if (strcmp(state->digests[i]->key, name) == 0) {
+            return &state->digests[i]->value;
+        }
+    }
+    return NULL;
+}
+
+static void list_differences(struct buf *list, const Sherd__V1__SessionState *old,
+                             const Sherd__V1__SessionState *next)
+{
+    for (size_t i = 0; i < old->n_digests; i++) {
+        const uint64_t *digest = find_digest(next, old->digests[i]->key);
+        list_loss(list, digest == NULL || *digest != old->digests[i]->value, old->digests[i]->key);
+    }
+    for (size_t i = 0; i < next->n_digests; i++) {
+        list_loss(list, find_digest(old, next->digests[i]->key) == NULL, next->digests[i]->key);
+    }
+}
+
 /* The error is not UNAVAILABLE, after which sherd_run() would simply go on. */
-struct status *state_take_loss(sherd_connection *c)
+struct status *state_take_loss(sherd_connection *c, const Sherd__V1__SessionState *next)
 {
     static const char locks[] = "advisory locks";
-    if (state_is_restorable(c)) {
+    SCOPED_BUF(list);
+    if (next != NULL && c->state->n_digests > 0 && !c->is_unused) {
+        list_differences(&list, c->state, next);
+    }
+    if (list.len == 0 && state_is_restorable(c)) {
         return NULL;
     }
-    SCOPED_BUF(list);
     bool names_locks = false;
     for (size_t i = 0; i < c->state->n_unrestorable; i++) {
         list_loss(&list, true, c->state->unrestorable[i]);
@@ -110,6 +136,26 @@ struct status *state_take_loss(sherd_connection *c)
     return status_hint(status_sql(INVALID, "57P01", "the session was lost with its %.*s%s",
                                   (int)list.len, (const char *)list.data, doubt),
                        "The statement was not run. Set up again what you need before you go on.");
+}
+
+struct status *state_take_prepared(struct prepared *p, const Sherd__V1__PrepareStatementReply *m)
+{
+    if (p->arena != NULL && p->request.n_formats == 0) { /* sherd_describe() keeps nothing. */
+        p->request.formats = ARENA_ARRAY(p->arena, char *, m->n_formats);
+        for (size_t i = 0; i < m->n_formats; i++) {
+            p->request.formats[p->request.n_formats++] = arena_strdup(p->arena, m->formats[i]);
+        }
+    }
+    bool is_same = p->digest == 0 || m->digest == 0 || p->digest == m->digest;
+    p->digest = m->digest;
+    if (is_same) {
+        return NULL;
+    }
+    return status_hint(status_sql(INVALID, "57P01",
+                                  "statement \"%s\" had to be prepared again, and has changed",
+                                  p->request.name),
+                       "It was not run. Its parameter types, its columns or a literal such as "
+                       "'now' differ. Run it again to accept that.");
 }
 
 const char *sherd_setting(const sherd_connection *c, const char *name)

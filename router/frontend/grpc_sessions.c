@@ -473,18 +473,17 @@ struct status *grpc_session_prepare(struct fiber *f, struct router *router, void
     const Sherd__V1__PrepareStatementRequest *q = c->request;
     struct remote_session *r;
     TRY(acquire(f, v, &q->session, &r));
+    Sherd__V1__PrepareStatementReply *reply =
+        ARENA_NEW(c->context->arena, Sherd__V1__PrepareStatementReply);
+    sherd__v1__prepare_statement_reply__init(reply);
     struct status *st = grpc_check_texts(q->sql, q->name);
     if (st == NULL) {
         session_close_prepared(r->session, slice_str(q->name));
-        st = session_prepare(f, r->session, slice_str(q->name), slice_str(q->sql), q->param_types,
-                             (int)q->n_param_types);
+        st = client_prepare(f, r->session, q, c->context->arena, reply);
     }
     st = st == NULL ? session_sync(f, r->session) : st;
     if (st == NULL) {
         struct prepared *p = session_prepared(r->session, slice_str(q->name));
-        Sherd__V1__PrepareStatementReply *reply =
-            ARENA_NEW(c->context->arena, Sherd__V1__PrepareStatementReply);
-        sherd__v1__prepare_statement_reply__init(reply);
         const type_oid *types;
         const struct plan_column *cols;
         int n = prepared_params(p, &types);

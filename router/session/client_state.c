@@ -4,6 +4,7 @@
 #include "answer.h"
 #include "base/check.h"
 #include "base/scoped.h"
+#include "declared_state.h"
 #include "metadata/schema_tables.h"
 #include "plan/effects.h"
 #include "session/functions/advisory_held.h"
@@ -11,8 +12,6 @@
 #include "session_internal.h"
 
 #include <xxhash.h>
-
-enum { UNRESTORABLE_MAX = 5 };
 
 /* ---- what can be restored ---- */
 
@@ -43,6 +42,14 @@ static const char *quoted(struct arena *a, const char *text, char quote)
     return out;
 }
 
+static bool is_login_super(struct session *s)
+{
+    struct catalog *c = catalog_current(s->router->catalog);
+    bool is_super = actor_is_super((struct actor){c, s->database_id, s->identity.login});
+    catalog_unref(c);
+    return is_super;
+}
+
 /* The order of restoring. SET cannot take a list of names as one string, so lists need a query,
  * which must run before a timeout or sherd.as_of can make it fail. */
 enum turn { TURN_LISTS, TURN_PLAIN, TURN_AUTHORIZATION, TURN_ROLE, TURN_AS_SUPERUSER, TURN_NEVER };
@@ -59,7 +66,8 @@ static enum turn turn_of(struct session *s, const char *name)
     if (d != NULL && d->kind == SETTING_ROLE) {
         return strcmp(name, "role") == 0 ? TURN_ROLE : TURN_AUTHORIZATION;
     }
-    return setting_needs_superuser(name) && identity_is_super(s) ? TURN_AS_SUPERUSER : TURN_PLAIN;
+    bool needs_role = setting_needs_superuser(name) && !is_login_super(s) && identity_is_super(s);
+    return needs_role ? TURN_AS_SUPERUSER : TURN_PLAIN;
 }
 
 static char *assignment(struct arena *a, enum turn turn, const char *name, const char *value)
@@ -82,7 +90,13 @@ static bool may_repeat_default(const struct session_setting *v)
 
 static void list_restoring(struct session *s, struct arena *a, Sherd__V1__SessionState *out)
 {
-    out->restore = ARENA_ARRAY(a, char *, HASH_COUNT(s->settings) + HASH_COUNT(s->notify.channels));
+    out->restore =
+        ARENA_ARRAY(a, char *, HASH_COUNT(s->settings) + HASH_COUNT(s->notify.channels) + 1);
+    for (const struct session_setting *v = s->settings; v != NULL; v = v->hh.next) {
+        if (v->start != NULL && strcmp(v->name, "role") == 0 && is_login_super(s)) {
+            out->restore[out->n_restore++] = arena_strdup(a, "SET ROLE NONE"); /* until its turn */
+        }
+    }
     for (const struct listening *l = s->notify.channels; l != NULL; l = l->hh.next) {
         out->restore[out->n_restore++] = arena_printf(a, "LISTEN %s", quoted(a, l->channel, '"'));
     }
@@ -113,23 +127,33 @@ static bool has_temporary_objects(struct session *s)
     return found;
 }
 
+static bool has_held_cursors(const struct session *s)
+{
+    bool found = false;
+    for (const struct portal *p = s->portals; p != NULL; p = p->hh.next) {
+        found |= p->is_held;
+    }
+    return found;
+}
+
+static bool has_sql_statements(const struct session *s)
+{
+    bool found = false;
+    for (const struct prepared *p = s->prepared; p != NULL; p = p->hh.next) {
+        found |= p->is_inner;
+    }
+    return found;
+}
+
+#define NAME_IF_LOST(field, condition, what) (condition) ? (what) : NULL,
+#define LEAVE_OUT(...)
+
 static void list_unrestorable(struct session *s, struct arena *a, Sherd__V1__SessionState *out)
 {
-    bool has_cursors = false;
-    bool has_statements = false;
-    for (const struct portal *p = s->portals; p != NULL; p = p->hh.next) {
-        has_cursors |= p->is_held;
-    }
-    for (const struct prepared *p = s->prepared; p != NULL; p = p->hh.next) {
-        has_statements |= p->is_inner;
-    }
-    const char *kinds[UNRESTORABLE_MAX] = {advisory_is_held(s, false) ? "advisory locks" : NULL,
-                                           has_temporary_objects(s) ? "temporary objects" : NULL,
-                                           has_cursors ? "cursors" : NULL,
-                                           has_statements ? "statements of PREPARE" : NULL,
-                                           s->slots != NULL ? "replication slots" : NULL};
-    out->unrestorable = ARENA_ARRAY(a, char *, UNRESTORABLE_MAX);
-    for (int i = 0; i < UNRESTORABLE_MAX; i++) {
+    const char *kinds[] = {SESSION_FAILOVER(NAME_IF_LOST, LEAVE_OUT)};
+    size_t count = sizeof(kinds) / sizeof(kinds[0]);
+    out->unrestorable = ARENA_ARRAY(a, char *, count);
+    for (size_t i = 0; i < count; i++) {
         if (kinds[i] != NULL) {
             out->unrestorable[out->n_unrestorable++] = arena_strdup(a, kinds[i]);
         }
@@ -176,6 +200,35 @@ static uint64_t digest_of_state(const struct session *s, const Sherd__V1__Sessio
     return digest | 1;
 }
 
+static void add_digest(struct arena *a, Sherd__V1__SessionState *out, const char *name,
+                       uint64_t digest)
+{
+    Sherd__V1__SessionState__DigestsEntry *e = arena_alloc(a, sizeof(*e));
+    sherd__v1__session_state__digests_entry__init(e);
+    e->key = arena_strdup(a, name);
+    e->value = digest;
+    out->digests[out->n_digests++] = e;
+}
+
+/* What the session is, however it came to be so. This finds whatever list_restoring() misses. */
+static void list_digests(struct session *s, struct arena *a, Sherd__V1__SessionState *out)
+{
+    out->digests =
+        ARENA_ARRAY(a, Sherd__V1__SessionState__DigestsEntry *, HASH_COUNT(s->settings) + 3);
+    add_digest(a, out, "database", s->database_id);
+    add_digest(a, out, "login role", s->identity.login);
+    add_digest(a, out, "PostgreSQL version", s->router->config->postgres_version == 17);
+    for (const struct session_setting *v = s->settings; v != NULL; v = v->hh.next) {
+        const char *value = committed_value(s, v);
+        enum turn turn = turn_of(s, v->name);
+        value = turn == TURN_ROLE && text_is_same(value, "none") ? NULL : value;
+        if (turn != TURN_NEVER && (value != NULL || v->start != NULL)) {
+            add_digest(a, out, arena_printf(a, "setting %s", v->name),
+                       mix(mix(0, value), v->start));
+        }
+    }
+}
+
 static void list_reported(struct session *s, struct arena *a, Sherd__V1__SessionState *out)
 {
     SCOPED_BUF(entries);
@@ -206,9 +259,67 @@ Sherd__V1__SessionState *client_state_of(struct session *s, struct arena *a, uin
         return NULL;
     }
     list_restoring(s, a, state);
+    list_digests(s, a, state);
     list_reported(s, a, state);
     return state;
 }
+
+/* ---- prepared statements ---- */
+
+/* The settings that say how a literal is read. Add new ones at the end. */
+static const char *const formats[] = {"timezone", "datestyle", "intervalstyle", "xmloption"};
+enum { FORMAT_COUNT = sizeof(formats) / sizeof(formats[0]) };
+
+/* Lasts until settings_read_all(). The settings themselves stay, since an error may roll them back. */
+static struct status *use_formats(struct session *s, const Sherd__V1__PrepareStatementRequest *q,
+                                  struct arena *a)
+{
+    struct saved_settings *saved = NULL;
+    struct status *st = NULL;
+    for (size_t i = 0; st == NULL && i < q->n_formats && i < FORMAT_COUNT; i++) {
+        st = settings_push(s, a, arena_printf(a, "%s=%s", formats[i], q->formats[i]), &saved);
+    }
+    struct type_io io = s->io;
+    struct zone zone = s->zone;
+    settings_pop(s, saved);
+    TRY(st);
+    s->io = io;
+    s->zone = zone;
+    return NULL;
+}
+
+/* No other session can give a literal such as 'now' the same value. */
+static uint64_t digest_of_statement(const struct session *s, const struct prepared *p)
+{
+    uint64_t digest = p->plan != NULL && plan_reads_clock(p->plan) ? s->id : 0;
+    digest = XXH3_64bits_withSeed(p->param_types, sizeof(type_oid) * (size_t)p->nparams, digest);
+    const struct plan_column *columns = NULL;
+    int count = p->plan != NULL ? plan_columns(p->plan, &columns) : 0;
+    for (int i = 0; i < count; i++) {
+        digest = mix(digest + columns[i].type, columns[i].name) + (uint32_t)columns[i].typmod;
+    }
+    return mix(digest, "") | 1;
+}
+
+struct status *client_prepare(struct fiber *f, struct session *s,
+                              const Sherd__V1__PrepareStatementRequest *q, struct arena *a,
+                              Sherd__V1__PrepareStatementReply *out)
+{
+    TRY(use_formats(s, q, a));
+    struct status *st = session_prepare(f, s, slice_str(q->name), slice_str(q->sql), q->param_types,
+                                        (int)q->n_param_types);
+    const struct status *unread = q->n_formats > 0 ? settings_read_all(s) : NULL;
+    ASSERT(unread == NULL); /* They were checked when they were set. */
+    TRY(st);
+    out->digest = digest_of_statement(s, session_prepared(s, slice_str(q->name)));
+    out->formats = ARENA_ARRAY(a, char *, FORMAT_COUNT);
+    for (size_t i = 0; i < FORMAT_COUNT; i++) {
+        out->formats[out->n_formats++] = arena_strdup(a, session_setting(s, formats[i]));
+    }
+    return NULL;
+}
+
+/* ---- the running call ---- */
 
 size_t client_notifications_due(const struct session *s)
 {

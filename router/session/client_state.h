@@ -3,12 +3,19 @@
 #define ROUTER_SESSION_CLIENT_STATE_H
 
 #include "base/arena.h"
+#include "base/status.h"
 #include "sherd/v1/sql.pb-c.h"
 
+struct fiber;
 struct session;
 
 /* Between two requests. Returns NULL if the state has the version `known`. */
 Sherd__V1__SessionState *client_state_of(struct session *s, struct arena *a, uint64_t known);
+
+/* Prepares the statement in the formats of the request, and fills in `formats` and `digest`. */
+struct status *client_prepare(struct fiber *f, struct session *s,
+                              const Sherd__V1__PrepareStatementRequest *q, struct arena *a,
+                              Sherd__V1__PrepareStatementReply *out) STATUS_MUST_CHECK;
 
 /* How many notifications session_notification() would give now. */
 size_t client_notifications_due(const struct session *s);

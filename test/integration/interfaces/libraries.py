@@ -59,7 +59,7 @@ pq = Library("libpq.so.5", "PQ", "resultErrorField getvalue cmdStatus cmdTuples 
 @dataclass
 class Call:
     statements: list  # of (sql, parameters); several are a batch
-    way: str = "wait"  # or "prepared", "no result", "batch", "poll"
+    way: str = "wait"  # or "prepared", "by name" (of prepare()), "no result", "batch", "poll"
     reads: int = -1  # how many rows, tags and COPYs are read before the result is freed; negative: all
     copy: list = field(default_factory=list)  # the pieces for a COPY FROM STDIN
     failure: bytes = None  # with which that COPY is given up
@@ -129,6 +129,9 @@ class Sherd(Client):
     def cancel(self):
         must(sdk.cancel(self.c))
 
+    def prepare(self, name, sql):
+        must(sdk.prepare(self.c, name.encode(), sql.encode(), 0, None))
+
     def endpoint(self):
         return sdk.endpoint(self.c).decode()
 
@@ -150,6 +153,9 @@ class Sherd(Client):
         if call.way == "prepared":
             must(sdk.prepare(self.c, b"named", array[0].sql, 0, None))
             array[0].sql, array[0].prepared = None, b"named"
+        if call.way == "by name":
+            name = array[0].sql
+            array[0].sql, array[0].prepared = None, name
         if call.way == "batch":
             must(sdk.execute_batch(self.c, array, len(array), C.byref(r)))
         elif call.way == "poll":
@@ -211,6 +217,9 @@ class Postgres(Client):
         pq.cancel(handle, C.create_string_buffer(256), 256)
         pq.freeCancel(handle)
 
+    def prepare(self, name, sql):
+        pq.clear(pq.prepare(self.c, name.encode(), sql.encode(), 0, None))
+
     def notification(self):
         n = pq.notifies(self.c)
         texts = C.cast(n, C.POINTER(Text))
@@ -243,7 +252,9 @@ class Postgres(Client):
         if is_batch:
             pq.enterPipelineMode(self.c)
         for sql, params in call.statements:
-            if params or is_batch or call.way == "prepared":
+            if call.way == "by name":
+                pq.sendQueryPrepared(self.c, sql.encode(), len(params), (Text * len(params))(*params), None, None, 0)
+            elif params or is_batch or call.way == "prepared":
                 pq.sendQueryParams(self.c, sql.encode(), len(params), None, (Text * len(params))(*params), None, None, 0)
             else:
                 pq.sendQuery(self.c, sql.encode())

@@ -285,7 +285,38 @@ def a_set_outlasts_a_changed_default(cluster):
             db.rows("SET app.tenant = 'a'")
             admin.rows("ALTER ROLE sherd RESET app.tenant")
             terminate(admin, db)
+            assert db.run("SELECT 1").error == ("57P01", "the session was lost with its setting app.tenant")  # RESET would differ.
             assert db.value("SHOW app.tenant") == "a"
+
+
+def a_new_session_that_differs_is_reported(cluster):
+    with connect(cluster) as admin:
+        admin.rows("CREATE ROLE app SUPERUSER LOGIN")
+        for name, value in ("search_path", "other"), ("lo_compat_privileges", "on"), ("role", "sherd"):
+            for change in f"SET {name} = {value}", f"RESET {name}":
+                with connect(cluster, user="app") as db, connect(cluster, user="app") as released:
+                    pid = released.value("SELECT pg_backend_pid()")
+                    must(sdk.reset(released.c))
+                    admin.rows(f"ALTER ROLE app {change}; SELECT pg_terminate_backend({pid})")
+                    terminate(admin, db)
+                    assert db.run("SELECT 1").error == ("57P01", f"the session was lost with its setting {name}")
+                    assert db.rows(f"SHOW {name}") == released.rows(f"SHOW {name}")
+        second = admin.rows("SELECT setseed(0); SELECT random(); SELECT setseed(0)")[1]
+        must(sdk.reset(admin.c))
+        assert admin.rows("SELECT random()") != [second]
+
+
+def a_statement_keeps_its_meaning_or_fails(cluster):
+    with connect(cluster) as admin, connect(cluster) as db:
+        db.rows("CREATE TABLE meant (v int)")
+        for name, sql in ("date", "SELECT '01/02/2020'::date"), ("now", "SELECT 'now'::timestamp"), ("all", "TABLE meant"):
+            db.prepare(name, sql)
+        db.rows("SET datestyle = DMY; ALTER TABLE meant ALTER v TYPE text")
+        terminate(admin, db)
+        assert (db.value("date", way="by name"), db.value("SELECT '01/02/2020'::date")) == ("2020-01-02", "2020-02-01")
+        for name in "now", "all":
+            assert db.run(name, way="by name").error[0] == "57P01" and not db.run(name, way="by name").error
+        assert failure(db.prepare, "date", "SELEC").sqlstate == "42601" and db.run("date", way="by name").error[0] == "26000"
 
 
 def a_role_that_cannot_be_restored(cluster):
@@ -372,7 +403,7 @@ def main():
              preparing_begins_no_transaction, every_setting_is_restored, a_pool_prepares_anew, a_rollback_does_not_hide_a_lost_lock,
              *[a_state_too_large_to_report_is_reset] * ("--long" in sys.argv), a_listener_whose_connection_broke_on_one_side,
              a_stopping_node_asks_for_a_retry,
-             a_set_outlasts_a_changed_default,
+             a_set_outlasts_a_changed_default, a_new_session_that_differs_is_reported, a_statement_keeps_its_meaning_or_fails,
              threads_share_a_pool, forks, a_role_that_cannot_be_restored, *[a_live_session_does_not_expire] * ("--long" in sys.argv),
              only_committed_temporary_tables_are_missed, a_drained_node_is_left_unless_state_would_be_lost,
              a_listener_with_a_lock_misses_nothing_after_its_error, a_listener_fails_over_to_a_discovered_node]

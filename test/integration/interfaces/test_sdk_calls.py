@@ -7,7 +7,8 @@ The differences that are allowed:
 2. A batch or a polled call that fails gives only its error. So does a lone statement whose commit fails, instead of its tag.
 3. A COPY that is given up with an empty text has another message.
 4. libsherd replaces a lost session, while libpq's session is spared the fault. There the transaction is rolled back, and what cannot be
-   restored is dropped. libsherd must report exactly those losses.
+   restored is dropped. libsherd must report exactly those losses. It may also report a stored default that has changed.
+5. A statement that libsherd prepares again keeps its first meaning, even where the server would have read its literals anew.
 """
 import argparse
 import collections
@@ -30,13 +31,17 @@ CREATE TABLE t (id int PRIMARY KEY, v text, parent int REFERENCES t DEFERRABLE I
 CREATE FUNCTION talk() RETURNS trigger LANGUAGE plpgsql AS $$BEGIN RAISE NOTICE 'row %', NEW.id; RETURN NEW; END$$;
 CREATE TRIGGER talk BEFORE INSERT ON t FOR EACH ROW WHEN (NEW.v = 'loud') EXECUTE FUNCTION talk();
 CREATE FUNCTION put(i int) RETURNS int LANGUAGE sql AS 'INSERT INTO t VALUES (i) RETURNING id';
-GRANT ALL ON t TO PUBLIC; ALTER TABLE t ENABLE ROW LEVEL SECURITY; CREATE POLICY even ON t USING (id % 2 = 0) WITH CHECK (true)"""
+CREATE SEQUENCE s; GRANT ALL ON s TO PUBLIC; GRANT ALL ON t TO PUBLIC; ALTER TABLE t ENABLE ROW LEVEL SECURITY; CREATE POLICY even ON t USING (id % 2 = 0) WITH CHECK (true)"""
 STATE = """SELECT current_user, session_user, current_setting('search_path'), current_setting('TimeZone'), current_setting('DateStyle'),
     nullif(current_setting('app.x', true), ''), current_setting('default_transaction_isolation'), current_setting('lo_compat_privileges'),
     (SELECT array_agg(c ORDER BY c) FROM pg_listening_channels() c)"""
 UNRESTORABLE = """SELECT to_regclass('pg_temp.scratch') IS NOT NULL OR EXISTS (SELECT FROM pg_cursors WHERE is_holdable)
     OR EXISTS (SELECT FROM pg_prepared_statements WHERE from_sql) OR EXISTS (SELECT FROM pg_listening_channels())
     OR pg_advisory_unlock_shared(1)"""
+SETTINGS = {"search_path": ["public", "pg_catalog, public"], "role": ["tenant", "none"], "DateStyle": ["'ISO, DMY'", "'SQL, MDY'"],
+            "TimeZone": ["'Asia/Tokyo'", "UTC"], "IntervalStyle": ["sql_standard", "iso_8601"], "lo_compat_privileges": ["on", "off"],
+            "app.x": ["a", "''"], "lock_timeout": ["60000", "'2min'"], "default_text_search_config": ["simple", "german"]}
+LITERALS = ["'01/02/2020'::date", "'2020-01-02 03:00'::timestamptz", "'-1 2:00'::interval"]
 SLEEP = "INSERT INTO t SELECT 0 FROM pg_sleep(100)"
 HAS_BATCHES = hasattr(sdk, "send") and "SHERD_LIB" not in os.environ  # Release 0.10, on either side, lacks them and LISTEN.
 
@@ -111,13 +116,36 @@ def generate_call(rng):
     return call
 
 
+def assignment(rng):
+    name = rng.choice(list(SETTINGS))
+    return pick(rng, 5, f"SET {name} = {rng.choice(SETTINGS[name])}", 1, f"RESET {name}")
+
+
+def generate_failover(rng, fault):
+    """State of every kind, a loss, and then everything that shows the state."""
+    def default():
+        return "store_default", rng.choice(["DATABASE", "ROLE sherd IN DATABASE"]), assignment(rng)
+
+    def change():
+        sql = pick(rng, 8, assignment(rng), 5, session_statement(rng), 1, "SELECT setval('s', 7)")
+        return pick(rng, 12, ("call", Call([(sql, ())])), 1, default(), 0.5, ("seed",))
+    steps = [*(default() for _ in range(rng.randint(0, 2))), ("log_in",), *(change() for _ in range(rng.randint(0, 3)))]
+    steps += [("prepare", "SELECT " + ", ".join(f"extract(epoch FROM {x})" for x in LITERALS))]
+    steps += [change() for _ in range(rng.randint(1, 6))]
+    steps += [("call", Call([(f"BEGIN; {assignment(rng)}", ())]))] * (rng.random() < 0.2)
+    return steps + [("lose", fault, rng.random() < 0.7), ("probe",)]
+
+
 def generate(seed, faults, every):
     """A list of (method of Trial, arguments...)."""
     rng = random.Random(seed)
+    fault = faults[seed // every % len(faults)] if seed % every == 0 else "terminate"
+    if HAS_BATCHES and rng.random() < (0.5 if seed % every == 0 else 0.2):
+        return generate_failover(rng, fault)
     steps = [pick(rng, 200, ("call", generate_call(rng)), 2, ("cancel",), 2, ("lose", "terminate", rng.random() < 0.7), 0.5, ("fork",),
                   1, ("signals",)) for _ in range(rng.randint(2, 8))]
     if seed % every == 0:
-        steps.insert(rng.randint(2, len(steps)), ("lose", faults[seed // every % len(faults)], rng.random() < 0.5))
+        steps.insert(rng.randint(2, len(steps)), ("lose", fault, rng.random() < 0.5))
     if rng.random() < 0.3:
         steps.insert(0, ("stock", "; ".join(data_statement(rng) for _ in range(rng.randint(1, 2)))))
     return steps
@@ -127,6 +155,10 @@ def generate(seed, faults, every):
 
 class Difference(Exception):
     pass
+
+
+class Reported(Exception):
+    """libsherd has rightly said that the new session differs, so there is no more to compare."""
 
 
 def same(what, got, expected):
@@ -205,15 +237,47 @@ class Trial:
     def take_rows(self):
         return [sorted(db.rows("DELETE FROM t RETURNING *")) for db in self.observers]
 
+    def log_in(self):
+        self.disconnect()
+        self.sherd, self.oracle = self.clients = [self.libsherd(), self.libpq("by_libpq")]
+        self.pid, self.changed = self.sherd.value("SELECT pg_backend_pid()"), set()
+
     def run(self, steps):
         if not self.clients:
-            self.sherd, self.oracle = self.clients = [self.libsherd(), self.libpq("by_libpq")]
-            self.pid = self.sherd.value("SELECT pg_backend_pid()")
-        for self.at, (name, *arguments) in enumerate(steps):
-            getattr(self, name)(*arguments)
-        for sql in ("COMMIT", STATE, "DISCARD ALL"):
-            self.call(Call([(sql, ())]))
+            self.log_in()
+        try:
+            with contextlib.suppress(Reported):
+                for self.at, (name, *arguments) in enumerate(steps):
+                    getattr(self, name)(*arguments)
+                for sql in ("COMMIT", STATE, "DISCARD ALL", STATE):
+                    self.call(Call([(sql, ())]))
+        finally:
+            for target in {step[1] for step in steps if step[0] == "store_default"}:
+                self.store_default(target, "RESET ALL")
+            if ("log_in",) in steps:
+                self.disconnect()
         same("stored rows", *self.take_rows())
+
+    def store_default(self, target, change):
+        self.observers[0].rows(f"ALTER {target} by_grpc {change}; ALTER {target} by_libpq {change}")
+        self.changed.add(f"setting {change.split()[1].lower()}")
+
+    def seed(self):
+        self.call(Call([("SELECT setseed(0.5)", ())]))
+        self.changed.add("random seed")
+
+    def prepare(self, sql):
+        for c in self.clients:
+            c.prepare("kept", sql)
+        self.meaning = self.oracle.rows("kept", way="by name")
+
+    def probe(self):
+        same("prepared statement after a failover", self.sherd.rows("kept", way="by name"), self.meaning)
+        shown = "SELECT " + ", ".join([*LITERALS, *(f"current_setting('{name}', true)" for name in SETTINGS)])
+        for sql in (shown, "RESET ALL", shown, *["SELECT random()"] * ("random seed" in self.changed)):
+            self.call(Call([(sql, ())]))
+        got, expected = (c.run("SELECT currval('s')") for c in self.clients)
+        same("currval after a failover", expected if got.error else got, expected)
 
     def call(self, call):
         compare(call, self.sherd.call(call), self.oracle.call(call))
@@ -261,7 +325,7 @@ class Trial:
         elif fault == "cut":
             self.cluster.net.isolate(node.number, [n.number for n in self.cluster.nodes])
         else:
-            {"kill": node.kill, "freeze": node.pause}[fault]()
+            {"kill": node.kill, "freeze": node.pause, "stop": lambda: node.terminate(120)}[fault]()
         return True
 
     def lose(self, fault, is_idle):
@@ -287,13 +351,15 @@ class Trial:
                 self.cluster.wait_ready(120)
         same("report of a lost transaction", state != "I" and not errors, False)
         losses = [e[1] for e in errors if e[0] == "57P01" and "was lost with" in e[1]]
+        if any(what in loss for what in self.changed for loss in losses):
+            raise Reported
         is_split = len(losses) == 2 and "advisory locks" in losses[0] and losses[1].endswith("its undelivered notifications")
         same("report of lost state", len(losses) - is_split, has_loss)
         same("state after a failover", *(c.rows(STATE) for c in self.clients))
 
     def await_new_session(self, errors):
         end = time.monotonic() + 90
-        while time.monotonic() < end:
+        while time.monotonic() < end and "42501" not in dict(errors):
             told = self.sherd.run("SELECT pg_backend_pid(), count(*) FROM t", timeout_ms=3000)
             if told.error:
                 errors.append(told.error)
@@ -301,6 +367,8 @@ class Trial:
             elif told.items[0][0].decode() != self.pid:
                 self.pid = told.items[0][0].decode()
                 return
+        if "setting role" in self.changed and "42501" in dict(errors):
+            raise Reported
         raise Difference("stays on a node that cannot serve", str(errors[-1:]))
 
 
@@ -309,7 +377,7 @@ def main():
     parser.add_argument("--seed", type=int, default=1, help="of the first sequence")
     parser.add_argument("--count", type=int, default=200)
     parser.add_argument("--nodes", type=int, default=3, help="with 1, a fault only terminates the session")
-    parser.add_argument("--faults", default="kill", help="some of kill,freeze,cut; the last needs root for network namespaces")
+    parser.add_argument("--faults", default="kill", help="some of kill,stop,freeze,cut; the last needs root for network namespaces")
     parser.add_argument("--fault-every", type=int, default=200, metavar="SEQUENCES")
     o = parser.parse_args()
     found, ran = collections.Counter(), collections.Counter()
