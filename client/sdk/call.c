@@ -94,7 +94,9 @@ static void take_state(sherd_connection *c, const Sherd__V1__ExecuteReply *m)
 {
     c->locks = m->session_locks != LOCKS_UNKNOWN ? m->session_locks : c->locks;
     take_transaction(c, m->transaction);
+    c->session.has_changes |= m->changes_state;
     if (m->report != NULL) {
+        c->session.has_changes &= m->report->transaction[0] != SHERD_IDLE;
         take_transaction(c, m->report->transaction);
         c->session.announced = m->report->notifications;
         c->session.is_over |= m->report->transaction[0] == '\0';
@@ -108,6 +110,7 @@ static void take_reply(struct call *k, Sherd__V1__ExecuteReply *m)
 {
     sherd_connection *c = k->connection;
     k->has_replies = true;
+    k->has_committed |= strcmp(m->tag, "COMMIT") == 0;
     c->is_unused = false;
     take_state(c, m);
     if (m->session_locks == LOCKS_UNKNOWN && strcasestr(k->text, "advisory_lock") != NULL) {
@@ -150,6 +153,8 @@ static void end(struct call *k, struct status *st)
                    status_is(k->error, STATUS_UNKNOWN_OUTCOME);
     c->is_stuck &= c->session.is_unwell;
     if (c->session.is_over && k->error != NULL) {
+        c->has_unknown_state |= c->session.has_changes &&
+                                (k->has_committed || status_is(k->error, STATUS_UNKNOWN_OUTCOME));
         session_drop(c, c->session.is_unwell);
     }
 }
@@ -206,6 +211,7 @@ void call_break(struct call *k, struct status *st)
                               : status_sql(UNAVAILABLE, "08006", "%s", st->message);
     status_free(st);
     enter(k, CALL_ENDED);
+    k->connection->has_unknown_state |= k->connection->session.has_changes && may_have_committed;
     session_drop(k->connection, true);
     end(k, told);
 }
@@ -325,7 +331,10 @@ bool call_step(struct call *k)
         if (!session_ensure(k->connection, &st)) {
             return false;
         }
-        if (st != NULL) {
+        if (st != NULL && k->rolls_back && is_state(st, STATUS_INVALID, "57P01")) {
+            k->connection->loss = st;
+            roll_back_lost(k);
+        } else if (st != NULL) {
             end(k, st);
         } else {
             send_next(k);

@@ -50,6 +50,8 @@ static void start_afresh(sherd_connection *c)
     }
     session_drop(c, false);
     state_clear(c);
+    status_free(c->loss);
+    c->loss = NULL;
     c->is_lost = c->has_had_session = c->has_listened = false;
     while (!list_is_empty(&c->notifications)) {
         mem_free(LIST_ITEM(list_pop_front(&c->notifications), struct notification, link));
@@ -124,7 +126,7 @@ sherd_error *sherd_reset(sherd_connection *c)
     bool may_reconnect = c->may_reconnect;
     c->may_reconnect = false;
     if (status_consume(clean_session(c)) || c->session.node == NULL || c->has_listened ||
-        c->state->n_unrestorable > 0) {
+        c->state->n_unrestorable > 0 || c->loss != NULL) {
         start_afresh(c);
     }
     c->has_unknown_state = false;

@@ -74,6 +74,7 @@ struct session {
     uint64_t heard, announced;       /* notifications of that hold */
     bool needs_hold;                 /* Its hold broke, and no new one has been confirmed. */
     bool is_over;                    /* It has ended, and is to be dropped. */
+    bool has_changes; /* A commit would change its state, or has done so without a report yet. */
     bool is_unwell;                  /* Its node says that it does not serve. */
 };
 
@@ -99,7 +100,7 @@ struct sherd_connection {
     struct session session;
     pthread_mutex_t lock; /* guards session.node and the handle against sherd_cancel() */
     struct dial *dial;    /* the search for a new session, or NULL */
-    struct status *loss;  /* for the call that has found one: see state_take_loss() */
+    struct status *loss;  /* for the next call but a ROLLBACK: see state_take_loss() */
     struct status *ended; /* why the server has ended the last session, or NULL */
     const char *address;  /* of the last session, or "" */
     char server_version[64];
@@ -174,7 +175,7 @@ struct call {
     enum call_stage stage;
     struct grpc_sync_stream *stream;
     void *answer; /* while preparing or asking: the last message */
-    bool was_idle, is_repeated, has_replies, has_report;
+    bool was_idle, is_repeated, has_replies, has_report, has_committed;
     struct status *error; /* with which it has ended; the result takes it */
 
     struct arena *reply_arena;

@@ -467,7 +467,11 @@ static bool should_move(const sherd_connection *c)
 bool session_ensure(sherd_connection *c, struct status **out_error)
 {
     struct session *s = &c->session;
-    *out_error = NULL;
+    *out_error = c->loss;
+    c->loss = NULL;
+    if (*out_error != NULL) {
+        return true;
+    }
     /* The server refuses a second hold until it notices that the first one's connection is gone. */
     bool is_deaf = s->has_reports && c->state->listens && s->hold == NULL && !s->needs_hold;
     if (s->is_over || is_deaf) {

@@ -238,6 +238,7 @@ static struct status *sink_complete(struct fiber *f, struct sink *s, const char 
     uint64_t in_tag = last_word != NULL ? strtoull(last_word, NULL, 10) : 0;
     m.row_count = in_tag != 0 ? in_tag : g->row_count;
     m.transaction = status;
+    m.changes_state = client_commit_changes_state(g->session);
     g->row_count = 0;
     return send(f, g, &m);
 }

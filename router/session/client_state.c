@@ -321,6 +321,15 @@ struct status *client_prepare(struct fiber *f, struct session *s,
 
 /* ---- the running call ---- */
 
+bool client_commit_changes_state(const struct session *s)
+{
+    bool changes = s->notify.now.changes > 0 || (s->temp_schema != 0 && s->schema != NULL);
+    for (const struct session_setting *v = s->settings; v != NULL && !changes; v = v->hh.next) {
+        changes = !text_is_same(v->kept, committed_value(s, v));
+    }
+    return changes;
+}
+
 size_t client_notifications_due(const struct session *s)
 {
     return s->state == STATE_IDLE ? s->notify.count : 0;

@@ -17,6 +17,8 @@ struct status *client_prepare(struct fiber *f, struct session *s,
                               const Sherd__V1__PrepareStatementRequest *q, struct arena *a,
                               Sherd__V1__PrepareStatementReply *out) STATUS_MUST_CHECK;
 
+bool client_commit_changes_state(const struct session *s);
+
 /* How many notifications session_notification() would give now. */
 size_t client_notifications_due(const struct session *s);
 

@@ -7,6 +7,7 @@ import ctypes as C
 import os
 import re
 import select
+import signal
 import socket
 import subprocess
 import sys
@@ -363,6 +364,28 @@ def a_rollback_does_not_hide_a_lost_lock(cluster):
             assert db.run("SELECT 1").state == db.run("ROLLBACK TO x").state == "E"
             assert db.run(sql, way=way).items == [(b"ROLLBACK", 0)]
             assert db.run("SELECT 1").error[0] == "57P01"
+            db.rows("SELECT pg_advisory_lock_shared(8)")
+            terminate(admin, db)
+            assert not db.run(sql, way=way).error and db.run("SELECT 1").error[0] == "57P01"
+
+
+def state_that_was_committed_without_a_report(_):
+    changes = {"SET app.x = 1": "57P01", "LISTEN a": "57P01", "CREATE TEMP TABLE x ()": "57P01", "SET LOCAL app.x = 1": None}
+    with Server() as s, ExitStack() as stack, ThreadPoolExecutor(4) as threads:
+        at = f"127.0.0.1:{s.start().ports['grpc']}"
+        clients = [stack.enter_context(Sherd(endpoints=at)) for _ in changes]
+        for db, (sql, error) in zip(clients, changes.items()):
+            assert db.run(f"BEGIN; {sql}; COMMIT; SELECT pg_terminate_backend(pg_backend_pid()), pg_sleep(100)").error
+            must(sdk.rollback(db.c))
+            assert (db.run("SELECT 1").error or [None])[0] == error, sql
+            db.rows(f"BEGIN; {sql}")
+        s.process.send_signal(signal.SIGSTOP)
+        os.waitpid(s.process.pid, os.WUNTRACED)
+        told = list(threads.map(lambda db: db.run("COMMIT", timeout_ms=1), clients))
+        s.process.send_signal(signal.SIGCONT)
+        for db, commit, (sql, error) in zip(clients, told, changes.items()):
+            must(sdk.rollback(db.c))
+            assert (commit.error[0], (db.run("SELECT 1").error or [None])[0]) == ("08007", error), sql
 
 
 def a_stopping_node_asks_for_a_retry(_):
@@ -402,7 +425,7 @@ def main():
     cases = [the_manual_runs, urls, quoting, results_that_are_left, batches, calls_that_do_not_block, a_pool_resets_its_sessions,
              preparing_begins_no_transaction, every_setting_is_restored, a_pool_prepares_anew, a_rollback_does_not_hide_a_lost_lock,
              *[a_state_too_large_to_report_is_reset] * ("--long" in sys.argv), a_listener_whose_connection_broke_on_one_side,
-             a_stopping_node_asks_for_a_retry,
+             a_stopping_node_asks_for_a_retry, state_that_was_committed_without_a_report,
              a_set_outlasts_a_changed_default, a_new_session_that_differs_is_reported, a_statement_keeps_its_meaning_or_fails,
              threads_share_a_pool, forks, a_role_that_cannot_be_restored, *[a_live_session_does_not_expire] * ("--long" in sys.argv),
              only_committed_temporary_tables_are_missed, a_drained_node_is_left_unless_state_would_be_lost,

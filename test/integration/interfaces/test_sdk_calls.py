@@ -31,7 +31,8 @@ CREATE TABLE t (id int PRIMARY KEY, v text, parent int REFERENCES t DEFERRABLE I
 CREATE FUNCTION talk() RETURNS trigger LANGUAGE plpgsql AS $$BEGIN RAISE NOTICE 'row %', NEW.id; RETURN NEW; END$$;
 CREATE TRIGGER talk BEFORE INSERT ON t FOR EACH ROW WHEN (NEW.v = 'loud') EXECUTE FUNCTION talk();
 CREATE FUNCTION put(i int) RETURNS int LANGUAGE sql AS 'INSERT INTO t VALUES (i) RETURNING id';
-CREATE SEQUENCE s; GRANT ALL ON s TO PUBLIC; GRANT ALL ON t TO PUBLIC; ALTER TABLE t ENABLE ROW LEVEL SECURITY; CREATE POLICY even ON t USING (id % 2 = 0) WITH CHECK (true)"""
+CREATE SEQUENCE s; GRANT ALL ON s TO PUBLIC;
+GRANT ALL ON t TO PUBLIC; ALTER TABLE t ENABLE ROW LEVEL SECURITY; CREATE POLICY even ON t USING (id % 2 = 0) WITH CHECK (true)"""
 STATE = """SELECT current_user, session_user, current_setting('search_path'), current_setting('TimeZone'), current_setting('DateStyle'),
     nullif(current_setting('app.x', true), ''), current_setting('default_transaction_isolation'), current_setting('lo_compat_privileges'),
     (SELECT array_agg(c ORDER BY c) FROM pg_listening_channels() c)"""
