@@ -133,6 +133,22 @@ static struct status *pass_other_site(struct ddl *d, const char *url)
                             archive_time(d->a, l.v[l.n - 1].to));
 }
 
+/* The job retries for minutes. But this site may have no access at all, so the archive fails at once. */
+static struct status *reach_place(struct ddl *d, Sherd__V1__ArchiveDesc *x)
+{
+    struct router *r = d->router;
+    struct place *p;
+    bool is_own;
+    TRY(place_open_on(d->f, &r->archiver->threads, d->a, x->url, &r->config->backup, &p));
+    struct status *st = place_is_own(d->f, r, p, &is_own);
+    x->full_error = arena_strdup(d->a, st != NULL ? st->message : "");
+    if (status_is(st, STATUS_UNAVAILABLE)) {
+        ddl_put(d, archive_key(d, x->name), x);
+        keep_first(&st, ddl_commit(d));
+    }
+    return st;
+}
+
 struct status *archive_take_place(struct fiber *f, struct job_run *run)
 {
     if (run->job->archive[0] == '\0') {
@@ -146,6 +162,7 @@ struct status *archive_take_place(struct fiber *f, struct job_run *run)
         return NULL;
     }
     TRY(site_need_writable(run->router, "BACKUP"));
+    TRY(reach_place(&d, x));
     TRY(place_claim(f, run->router, x->url, x->scope->text, x->id));
     TRY(pass_other_site(&d, x->url));
     x->is_inherited = false;

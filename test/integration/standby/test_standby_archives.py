@@ -5,8 +5,10 @@ usage: test_standby_archives.py [--long] [CASE...]
 """
 import argparse
 import json
+import pathlib
 import sys
 
+import s3_store
 from server import await_that, expect, expect_text
 from site_commands import PATIENCE_S, failure, nowhere, run_chosen, same
 from operations.test_backup_trials import archived, copies, folder, holds, site_with, trial
@@ -97,6 +99,22 @@ def unreachable_location(stack):
     expect_text(b.sherd("status").stdout, "SherdArchiveMissing", "was dropped")
 
 
+def unavailable_store(stack):
+    """The archive is failing while its first backup on the new primary still retries."""
+    store, keys = stack.enter_context(s3_store.Store()), pathlib.Path(folder(stack), "credentials")
+    keys.touch(0o600)
+    keys.write_text(f"[store]\naws_access_key_id = {s3_store.KEY_ID}\naws_secret_access_key = {s3_store.SECRET}\n")
+    a, b = (site_with(stack, keys.parent, {"backup.credentials_file": str(keys)}) for _ in range(2))
+    a.sql(f"CREATE ARCHIVE a TO '{store.url('a')}'")
+    b.standby("create", a.connection)
+    store.trouble = lambda request: (503, "ServiceUnavailable")
+    b.standby("switchover")
+    holds(b, "SELECT 1 FROM sherd_archives WHERE state = 'failing'")
+    expect_text(b.sherd("status", "--check", code=1).stdout, "ServiceUnavailable")
+    store.trouble = lambda request: None
+    backs_up(b)
+
+
 def trial_stays_on_the_primary(stack):
     a, b, _ = archived_pair(stack)
     a.sql("CREATE TABLE n AS SELECT 'a needle' v; CREATE TABLE big AS SELECT repeat('x', 10000) FROM generate_series(1, 1000)")
@@ -116,7 +134,8 @@ def main():
     p = argparse.ArgumentParser(description=__doc__)
     p.add_argument("--long", action="store_true")
     p.add_argument("cases", nargs="*")
-    return run_chosen([drill, split_brain, ended_pair], [unreachable_location, trial_stays_on_the_primary], p.parse_args())
+    long = [unreachable_location, unavailable_store, trial_stays_on_the_primary]
+    return run_chosen([drill, split_brain, ended_pair], long, p.parse_args())
 
 
 if __name__ == "__main__":
