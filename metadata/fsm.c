@@ -376,6 +376,7 @@ static struct status *apply_piece(struct meta_fsm *fsm, struct slice data, struc
             staged_clear(fsm, batch);
             return i == 0 ? NULL : status_new(CORRUPT, "metadata entry lacks its piece %zu", i);
         }
+        buf_reserve(&whole, i == 0 ? fsm->staged.count * e->value_len + piece.len : 0);
         buf_put_slice(&whole, omap_entry_value(e));
     }
     buf_put_slice(&whole, piece);

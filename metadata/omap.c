@@ -186,10 +186,10 @@ static struct omap_node *node_join(struct omap_node *a, struct omap_node *b)
     return b;
 }
 
-static struct omap_node *node_put(struct omap_node *t, struct omap_entry *e, uint32_t priority,
-                                  bool *out_replaced)
+static struct omap_node *node_put(struct omap_node *t, struct omap_entry *e, struct key_head head,
+                                  uint32_t priority, bool *out_replaced)
 {
-    int c = t == NULL ? 0 : slice_cmp(omap_entry_key(e), omap_entry_key(t->entry));
+    int c = t == NULL ? 0 : compare_with(omap_entry_key(e), head, t);
     if (t != NULL && c == 0) {
         t = node_own(t);
         omap_entry_unref(t->entry);
@@ -200,9 +200,9 @@ static struct omap_node *node_put(struct omap_node *t, struct omap_entry *e, uin
     if (t != NULL && t->priority >= priority) {
         t = node_own(t);
         if (c < 0) {
-            t->left = node_put(t->left, e, priority, out_replaced);
+            t->left = node_put(t->left, e, head, priority, out_replaced);
         } else {
-            t->right = node_put(t->right, e, priority, out_replaced);
+            t->right = node_put(t->right, e, head, priority, out_replaced);
         }
         return t;
     }
@@ -211,7 +211,7 @@ static struct omap_node *node_put(struct omap_node *t, struct omap_entry *e, uin
     n->refs = 1;
     n->priority = priority;
     n->entry = e;
-    n->head = head_of(omap_entry_key(e));
+    n->head = head;
     node_split(t, omap_entry_key(e), &n->left, &equal, &n->right);
     if (equal != NULL) {
         *out_replaced = true;
@@ -220,16 +220,16 @@ static struct omap_node *node_put(struct omap_node *t, struct omap_entry *e, uin
     return n;
 }
 
-static struct omap_node *node_delete(struct omap_node *t, struct slice key)
+static struct omap_node *node_delete(struct omap_node *t, struct slice key, struct key_head head)
 {
-    int c = slice_cmp(key, omap_entry_key(t->entry));
+    int c = compare_with(key, head, t);
     t = node_own(t);
     if (c < 0) {
-        t->left = node_delete(t->left, key);
+        t->left = node_delete(t->left, key, head);
         return t;
     }
     if (c > 0) {
-        t->right = node_delete(t->right, key);
+        t->right = node_delete(t->right, key, head);
         return t;
     }
     struct omap_node *joined = node_join(t->left, t->right);
@@ -307,7 +307,7 @@ static uint32_t next_priority(struct omap *m)
 void omap_put_take(struct omap *m, struct omap_entry *e)
 {
     bool replaced = false;
-    m->root = node_put(m->root, e, next_priority(m), &replaced);
+    m->root = node_put(m->root, e, head_of(omap_entry_key(e)), next_priority(m), &replaced);
     m->count += !replaced;
 }
 
@@ -324,7 +324,7 @@ bool omap_delete(struct omap *m, struct slice key)
     if (omap_get(m, key) == NULL) {
         return false;
     }
-    m->root = node_delete(m->root, key);
+    m->root = node_delete(m->root, key, head_of(key));
     m->count--;
     return true;
 }

@@ -19,8 +19,7 @@
 #define SQLSTATE_OFFERED "54P01" /* Its detail is the id of the reply. */
 
 enum {
-    RESERVED_BYTES_MAX =
-        1 << 30, /* for a change at its first piece, to spare the copies of growing */
+    RESERVED_BYTES_MAX = 1 << 30, /* at the first piece, to spare the copies of growing */
     IDLE_MS = 60000,
     BYTES_PER_MS = 1024,
     WHOLE_REPLY_PIECES = 4, /* A reply of this size is still sent as one message. */
@@ -142,6 +141,7 @@ static struct status *fetch_reply(struct fiber *f, struct meta_target to, uint64
         TRY(call_once(f, to, RPC_META_PIECE, &q, a, (void **)&piece));
         total = piece->total;
         to.attempt_ms = META_ATTEMPT_MS + transfer_extra_ms(total);
+        buf_reserve(out, out->len == 0 && total < RESERVED_BYTES_MAX ? total : 0);
         buf_put_slice(out, pb_slice(piece->data));
     }
     return NULL;

@@ -19,6 +19,7 @@
 #include "cron/cron.h"
 #include "jobs/registry.h"
 #include "login/issuer.h"
+#include "metadata/large_catalog.h"
 #include "router_hooks.h"
 #include "router_shared.h"
 #include "schema/lock_queue.h"
@@ -131,8 +132,13 @@ struct status *router_create(struct fiber *f, const struct router_options *o, st
 {
     TRY(router_check_config(o->config));
     TRY(meta_wait_ready(f, o->meta));
+    struct catalog_cache *catalog = catalog_cache_load(f, o->meta);
     struct heritage heritage = {.first = o->first};
-    TRY(o->first != NULL ? loops_call(f, 0, bequeath, &heritage) : NULL);
+    struct status *error = o->first != NULL ? loops_call(f, 0, bequeath, &heritage) : NULL;
+    if (error != NULL) {
+        catalog_cache_destroy(catalog);
+        return error;
+    }
     struct router *r = MEM_NEW(struct router);
     r->loop = rpc_node_loop(o->rpc);
     r->rpc = o->rpc;
@@ -146,7 +152,7 @@ struct status *router_create(struct fiber *f, const struct router_options *o, st
     }
     r->node_id = o->node_id;
     r->incarnation = o->incarnation;
-    r->catalog = catalog_cache_create(o->meta);
+    r->catalog = catalog;
     list_head_init(&r->sessions);
     list_head_init(&r->txns);
     list_head_init(&r->runs);

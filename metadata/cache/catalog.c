@@ -22,6 +22,7 @@
 
 #include "base/check.h"
 #include "base/log.h"
+#include "base/loops.h"
 #include "base/mem.h"
 #include "base/scoped.h"
 #include "base/turn.h"
@@ -29,9 +30,13 @@
 #include "keys.h"
 #include "mentions.h"
 #include "metadata/key_kinds.h"
+#include "metadata/large_catalog.h"
 #include "metadata/overlay_locks.h"
 #include "metadata/schema_tables.h"
 #include "omap.h"
+
+/* A map of fewer keys is decoded, or freed, within a turn. */
+enum { LOAD_ASIDE_KEYS = 4096, FREE_ASIDE_KEYS = 100000 };
 
 enum name_kind {
     NAME_DATABASE = 'd',
@@ -422,6 +427,20 @@ void catalog_unref(struct catalog *c)
     }
 }
 
+static void unref_aside(void *catalog)
+{
+    catalog_unref(catalog);
+}
+
+void catalog_release(struct fiber *f, struct catalog *c)
+{
+    if (c->refs == 1 && c->map.count >= FREE_ASIDE_KEYS) {
+        turn_on_thread(f, unref_aside, c);
+    } else {
+        catalog_unref(c);
+    }
+}
+
 uint64_t catalog_revision(const struct catalog *c)
 {
     return c->revision;
@@ -488,7 +507,7 @@ static bool add_known(void *ctx, struct slice key, struct slice value, uint64_t 
     return true;
 }
 
-struct catalog_cache *catalog_cache_create(struct meta_client *c)
+static struct catalog_cache *cache_create_empty(struct meta_client *c)
 {
     struct catalog_cache *cc = MEM_NEW(struct catalog_cache);
     cc->client = c;
@@ -498,6 +517,12 @@ struct catalog_cache *catalog_cache_create(struct meta_client *c)
     cc->current = catalog_derive(NULL);
     c->catalog = c->catalog != NULL ? c->catalog : cc;
     meta_listen(c, &cc->listener);
+    return cc;
+}
+
+struct catalog_cache *catalog_cache_create(struct meta_client *c)
+{
+    struct catalog_cache *cc = cache_create_empty(c);
     meta_scan(c, slice_make(NULL, 0), add_known, cc);
     return cc;
 }
@@ -583,6 +608,75 @@ struct catalog *catalog_current(struct catalog_cache *cc)
         set_current_take(cc, next);
     }
     return catalog_ref(cc->current);
+}
+
+/* ---- the first snapshot of a large catalog ---- */
+
+struct loading {
+    struct meta_client *client;
+    struct omap space;
+    struct catalog *catalog; /* of that space */
+};
+
+static struct status *share_first(struct fiber *f, void *arg)
+{
+    (void)f;
+    struct loading *x = arg;
+    struct meta_client *first = x->client->first;
+    if (first->catalog != NULL) {
+        struct catalog *current = catalog_current(first->catalog);
+        x->catalog = catalog_derive(current);
+        omap_copy(&x->space, &first->cache);
+        catalog_unref(current);
+    }
+    return NULL;
+}
+
+static bool load_entry(void *rebuild, struct omap_entry *e)
+{
+    return kind_of(omap_entry_key(e)) == NULL || rebuild_put(rebuild, e);
+}
+
+static void load_aside(void *arg)
+{
+    struct loading *x = arg;
+    x->catalog = catalog_derive(NULL);
+    omap_scan(&x->space, slice_str(""), load_entry, &(struct rebuild){NULL, &x->space, x->catalog});
+}
+
+static bool note_if_different(void *ctx, struct omap_entry *e)
+{
+    const struct rebuild *r = ctx;
+    struct slice key = omap_entry_key(e);
+    if (kind_of(key) != NULL && omap_get(r->space, key) != e) {
+        omap_put(&r->next->changed, key, slice_str(""), 0);
+    }
+    return true;
+}
+
+struct catalog_cache *catalog_cache_load(struct fiber *f, struct meta_client *c)
+{
+    if (c->cache.count < LOAD_ASIDE_KEYS) {
+        return catalog_cache_create(c);
+    }
+    struct loading x = {.client = c};
+    if (c->first != c) {
+        status_free(loops_call(f, 0, share_first, &x));
+        meta_catch_up(c);
+    }
+    if (x.catalog == NULL) {
+        omap_copy(&x.space, &c->cache);
+        turn_on_thread(f, load_aside, &x);
+    }
+    /* The client's cache may have changed meanwhile. */
+    struct rebuild then = {NULL, &x.space, x.catalog}, now = {NULL, &c->cache, x.catalog};
+    omap_scan(then.space, slice_str(""), note_if_different, &now);
+    omap_scan(now.space, slice_str(""), note_if_different, &then);
+    (void)rebuild(now);
+    omap_deinit(&x.space);
+    struct catalog_cache *cc = cache_create_empty(c);
+    set_current_take(cc, x.catalog);
+    return cc;
 }
 
 /* ---- lookups ---- */

@@ -130,7 +130,8 @@ static uint32_t extra_ms_for(const struct meta_client *c, enum rpc_method m, con
     if (m == RPC_META_TXN) {
         return transfer_extra_ms(pb_packed_size(request));
     }
-    return m == RPC_META_PAST || m == RPC_META_STANDBY ? (uint32_t)(c->cache.count / KEYS_PER_MS) : 0;
+    return m == RPC_META_PAST || m == RPC_META_STANDBY ? (uint32_t)(c->cache.count / KEYS_PER_MS)
+                                                       : 0;
 }
 
 struct status *client_call(struct fiber *f, struct meta_client *c, enum rpc_method m,
@@ -259,8 +260,8 @@ static void note_complete(struct meta_client *c, uint64_t revision)
 }
 
 /* The cache has all changes of this kind of reply up to `known`. */
-static bool apply_one(const struct meta_client *c, struct omap *cache, const Sherd__V1__MetaChange *m,
-                      uint64_t known)
+static bool apply_one(const struct meta_client *c, struct omap *cache,
+                      const Sherd__V1__MetaChange *m, uint64_t known)
 {
     struct slice key = pb_slice(m->key);
     const struct omap_entry *e = omap_get(cache, key);
@@ -297,7 +298,8 @@ static bool apply_slowly(struct fiber *f, struct meta_client *c, const Sherd__V1
         out_applied[i] = apply_one(c, &next, r->changes[i], known);
         is_good = !status_consume(turn_share(f));
     }
-    struct catalog *draft = is_good && c->catalog != NULL ? catalog_draft(f, c->catalog, &next, r) : NULL;
+    struct catalog *draft =
+        is_good && c->catalog != NULL ? catalog_draft(f, c->catalog, &next, r) : NULL;
     if (!is_good || c->revision != revision || c->complete != complete) {
         catalog_unref(draft);
         omap_deinit(&next);
@@ -310,9 +312,10 @@ static bool apply_slowly(struct fiber *f, struct meta_client *c, const Sherd__V1
 }
 
 /* Only the watch passes its fiber. It asks again for what was not applied. */
-static void apply_changes(struct fiber *f, struct meta_client *c, const Sherd__V1__MetaWatchReply *r)
+static void apply_changes(struct fiber *f, struct meta_client *c,
+                          const Sherd__V1__MetaWatchReply *r)
 {
-    enum { BYTES_PER_CHANGE = 1024 };
+    enum { BYTES_PER_CHANGE = 1024, LARGE_BYTES = 1 << 20 };
     if (r->only_for != 0 && r->only_for != c->complete) {
         return; /* A refresh has overtaken the poll, which asks again. */
     }
@@ -323,7 +326,8 @@ static void apply_changes(struct fiber *f, struct meta_client *c, const Sherd__V
     }
     bool *applied = mem_alloc(r->n_changes + 1);
     struct catalog *draft = NULL;
-    if (f == NULL || r->n_changes * BYTES_PER_CHANGE <= meta_piece_bytes) {
+    if (f == NULL ||
+        (r->n_changes * BYTES_PER_CHANGE <= meta_piece_bytes && pb_packed_size(r) < LARGE_BYTES)) {
         for (size_t i = 0; i < r->n_changes; i++) {
             applied[i] = apply_one(c, &c->cache, r->changes[i], known);
         }
@@ -636,7 +640,8 @@ static struct status *await_watch(struct fiber *f, struct meta_client *c, uint64
 /* The revision may be that of another node's quiet change, which the watch is in no hurry to bring. */
 struct status *meta_wait_revision(struct fiber *f, struct meta_client *c, uint64_t revision)
 {
-    uint64_t outer = fiber_deadline(f), late_ns = loop_now_ns(c->loop) + ms_to_ns(META_WATCH_LATE_MS);
+    uint64_t outer = fiber_deadline(f),
+             late_ns = loop_now_ns(c->loop) + ms_to_ns(META_WATCH_LATE_MS);
     if (c->is_ready && c->revision < revision && (outer == 0 || late_ns < outer)) {
         fiber_set_deadline(f, late_ns);
         bool is_late = status_consume(await_watch(f, c, revision, false));

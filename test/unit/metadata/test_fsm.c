@@ -292,6 +292,60 @@ static void pieces_take_effect_at_once_after_any_crash(void **state)
     }
 }
 
+/* What the installation of a Raft snapshot does to an empty replica. */
+static void install_snapshot(struct state *from, struct state *to)
+{
+    struct key_range range = {0};
+    assert_int_equal(from->fsm.base.ranges(&from->fsm.base, &range, 1), 1);
+    struct store_batch *batch = store_batch_create(to->store);
+    struct store_iter *it = store_iter_create(from->store, NULL);
+    for (store_iter_seek(it, buf_slice(&range.start));
+         store_iter_valid(it) && slice_cmp(store_iter_key(it), buf_slice(&range.end)) < 0;
+         store_iter_next(it)) {
+        store_batch_put(batch, store_iter_key(it), store_iter_value(it));
+    }
+    ok(store_iter_close(it, NULL));
+    ok(store_write(to->store, batch, false));
+    to->fsm.base.reloaded(&to->fsm.base);
+    store_batch_destroy(batch);
+    buf_deinit(&range.start);
+    buf_deinit(&range.end);
+}
+
+static void a_snapshot_has_the_staged_pieces(void **state)
+{
+    (void)state;
+    enum { ENTRIES = 6 };
+    struct rng r;
+    struct state live, leader;
+    struct buf entries[ENTRIES] = {{0}}, log[ENTRIES * 40] = {{0}};
+    size_t count = 0, staged = 0;
+    rng_seed(&r, 1);
+    begin(&live, 1);
+    begin(&leader, 2);
+    random_log(&live, &r, entries, ENTRIES);
+    for (size_t i = 0; i < ENTRIES; i++) {
+        log_pieces(log, &count, &entries[i], false);
+        buf_deinit(&entries[i]);
+    }
+    for (size_t at = 0; at < count; at++) {
+        struct state follower;
+        begin(&follower, 3);
+        install_snapshot(&leader, &follower);
+        staged += follower.fsm.staged.count;
+        for (size_t i = at; i < count; i++) {
+            apply(&follower, buf_slice(&log[i]));
+        }
+        same_fsm(&live.fsm, &follower.fsm);
+        end(&follower);
+        apply(&leader, buf_slice(&log[at]));
+        buf_deinit(&log[at]);
+    }
+    assert_true(staged > 0);
+    end(&leader);
+    end(&live);
+}
+
 static void a_long_value_takes_several_records(void **state)
 {
     (void)state;
@@ -399,6 +453,7 @@ int main(void)
         cmocka_unit_test(a_prefix_is_deleted_as_it_stands_in_the_batch),
         cmocka_unit_test(applying_again_after_any_crash_gives_the_same_state),
         cmocka_unit_test(pieces_take_effect_at_once_after_any_crash),
+        cmocka_unit_test(a_snapshot_has_the_staged_pieces),
         cmocka_unit_test(a_long_value_takes_several_records),
         cmocka_unit_test(request_ids_are_remembered_for_a_window),
         cmocka_unit_test(the_ring_forgets_the_oldest_and_says_so),
