@@ -242,17 +242,19 @@ static struct status *publish_in_parts(struct ddl *d, const struct site_run *run
                                        Sherd__V1__StandbyMark *shown,
                                        Sherd__V1__StandbyCatalog rest)
 {
-    for (;;) {
-        Sherd__V1__StandbyCatalog part = take_part(&rest);
-        TRY(run_own(d, run, NULL));
-        TRY(publish_changes(d, mark->local, &part));
-        if (is_empty(&rest)) {
-            return NULL;
-        }
+    Sherd__V1__StandbyCatalog part = take_part(&rest);
+    for (; !is_empty(&rest); part = take_part(&rest)) {
+        SCOPED_CHANGE(step, d->f, d->router); /* A change keeps all catalogs that it has seen. */
+        TRY(run_own(&step, run, NULL));
+        TRY(publish_changes(&step, mark->local, &part));
         shown->torn_until = mark->moment;
-        ddl_put(d, slice_str(META_KEY_SHOWN), shown);
-        TRY(ddl_commit(d));
+        ddl_put(&step, slice_str(META_KEY_SHOWN), shown);
+        TRY(ddl_commit(&step));
+        catalog_unref(d->catalog);
+        d->catalog = catalog_ref(step.catalog);
     }
+    TRY(run_own(d, run, NULL));
+    return publish_changes(d, mark->local, &part);
 }
 
 struct status *marks_publish(struct fiber *f, struct site_run *run, uint64_t moment)
