@@ -19,8 +19,6 @@
 #include "sql/renumber.h"
 #include "stats/known.h"
 
-#include <stdlib.h>
-
 enum {
     PROBE_ROUNDS = 3,
     STATISTICS_BYTES = 256 << 10, /* Every node keeps them in memory, for each branch. */
@@ -73,15 +71,6 @@ struct branching {
     size_t statistics_bytes;
 };
 
-static int by_index(const void *x, const void *y)
-{
-    const Sherd__V1__IndexPlace *p = (*(Sherd__V1__Base *const *)x)->index;
-    const Sherd__V1__IndexPlace *q = (*(Sherd__V1__Base *const *)y)->index;
-    uint64_t left = (uint64_t)p->table_id << 32 | p->index_id;
-    uint64_t right = (uint64_t)q->table_id << 32 | q->index_id;
-    return (left > right) - (left < right);
-}
-
 /* The record keeps each base until its index is wiped, and that waits for the job's hold. */
 static struct status *read_parent(struct branching *x)
 {
@@ -92,22 +81,15 @@ static struct status *read_parent(struct branching *x)
         return NULL;
     }
     TRY(pb_unpack(&sherd__v1__branch_desc__descriptor, x->a, value, (void **)&x->parent));
-    if (x->parent->n_bases > 0) {
-        qsort(x->parent->bases, x->parent->n_bases, sizeof(Sherd__V1__Base *), by_index);
-    }
+    bases_sort(x->parent);
     return NULL;
 }
 
 static const Sherd__V1__Base *base_in_parent(const struct branching *x,
                                              Sherd__V1__IndexPlace *index)
 {
-    if (x->parent == NULL || x->parent->n_bases == 0 || bug_on(BUG_BRANCH_NO_ANCESTORS)) {
-        return NULL;
-    }
-    Sherd__V1__Base *wanted = &(Sherd__V1__Base){.index = index};
-    Sherd__V1__Base **found =
-        bsearch(&wanted, x->parent->bases, x->parent->n_bases, sizeof(Sherd__V1__Base *), by_index);
-    return found != NULL ? *found : NULL;
+    return x->parent == NULL || bug_on(BUG_BRANCH_NO_ANCESTORS) ? NULL
+                                                                : bases_find(x->parent, index);
 }
 
 static const Sherd__V1__AccessDesc *settings_here(const struct planning *p, uint32_t database_id)

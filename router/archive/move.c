@@ -246,7 +246,8 @@ static struct status *switch_over(struct fiber *f, struct move *m)
 /* A copy would lack the shared rows for good, and no check could find that any more. */
 static struct status *check_bases(struct ddl *d, const struct move *m)
 {
-    const Sherd__V1__BranchDesc *b = branch_of(d->router->meta, d->a, m->v[0].old->database_id);
+    const Sherd__V1__BranchDesc *b =
+        bases_sort(branch_of(d->router->meta, d->a, m->v[0].old->database_id));
     for (int i = 0; b != NULL && i < m->n; i++) {
         const Sherd__V1__TableDesc *t = m->v[i].old;
         struct status *st = index_check_base(d->f, d->router, b, t, t->indexes[0]);

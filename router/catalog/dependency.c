@@ -641,6 +641,10 @@ bool dependents_possible(const struct plan_env *env, struct arena *a, const uint
 {
     uint32_t *keys = ARENA_ARRAY(a, uint32_t, 3 * (size_t)n + 1);
     int count = 0;
+    const Sherd__V1__ExtensionDesc *extensions[EXTENSION_END];
+    for (enum extension e = 1; e < EXTENSION_END; e++) {
+        extensions[e] = extension_desc(env, e);
+    }
     for (int i = 0; i < n; i++) {
         const Sherd__V1__RoutineDesc *r = catalog_routine_by_id(env->catalog, ids[i]);
         if (ids[i] < CATALOG_FIRST_ID) {
@@ -655,8 +659,7 @@ bool dependents_possible(const struct plan_env *env, struct arena *a, const uint
             }
         }
         for (enum extension e = 1; e < EXTENSION_END; e++) {
-            const Sherd__V1__ExtensionDesc *x = extension_desc(env, e);
-            if (x != NULL && x->id == ids[i]) {
+            if (extensions[e] != NULL && extensions[e]->id == ids[i]) {
                 keys[count++] = extension_def(e)->first;
                 keys[count++] = CATALOG_MENTIONS_INDEX_CLASS;
             }

@@ -7,6 +7,7 @@
 #include "catalog/inherit.h"
 #include "catalog/partition.h"
 #include "checker.h"
+#include "ddl/copy/branch_spans.h"
 #include "router_internal.h"
 #include "session/services.h"
 
@@ -272,7 +273,7 @@ struct status *system_fill_check(struct fiber *f, struct exec *x, struct system_
     int noids = system_rows_arguments(rows, &oids);
     TRY(choose_tables(x, oids, noids, &chosen));
     TRY(txn_read_timestamp(f, x->txn, &c.snapshot));
-    c.branch = branch_of(router_meta(x->env.router), x->arena, x->env.database_id);
+    c.branch = bases_sort(branch_of(router_meta(x->env.router), x->arena, x->env.database_id));
     c.eval = reference_eval_ctx(x->arena, &x->env, x->txn);
     if (noids == 0 && actor_is_super(actor_in(&x->env, x->env.role))) {
         TRY(check_catalog(&c));

@@ -14,7 +14,7 @@
 #include "base/log.h"
 #include "base/scoped.h"
 #include "catalog/site.h"
-#include "schema/branches.h"
+#include "metadata/bases.h"
 #include "schema/change.h"
 #include "txn/summary.h"
 
@@ -179,18 +179,6 @@ static struct status *catch_up(struct fiber *f, struct stats *s, uint32_t table)
     return NULL;
 }
 
-static bool has_base(struct router *r, const Sherd__V1__TableDesc *t)
-{
-    SCOPED_ARENA(a);
-    const Sherd__V1__BranchDesc *branch = branch_of(r->meta, a, t->database_id);
-    for (size_t i = 0; branch != NULL && i < branch->n_bases; i++) {
-        if (branch->bases[i]->index->table_id == t->id) {
-            return true;
-        }
-    }
-    return false;
-}
-
 struct status *stats_ensure(struct fiber *f, struct router *r, const Sherd__V1__TableDesc *t,
                             uint64_t deadline_ns)
 {
@@ -199,7 +187,7 @@ struct status *stats_ensure(struct fiber *f, struct router *r, const Sherd__V1__
     }
     struct stats *s = r->stats;
     struct known *k = known_get(s, t->id);
-    if (!k->was_planned && k->stats == NULL && has_base(r, t)) {
+    if (!k->was_planned && k->stats == NULL && base_map_owner(meta_base_map(r->meta), t->id) != 0) {
         automatic_urge(s, k); /* It has rows that no node has counted. */
     }
     k->was_planned = true;

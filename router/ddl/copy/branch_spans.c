@@ -177,18 +177,42 @@ static struct status *compare_base(struct fiber *f, void *ctx, struct shard_span
     return shard_spans_set_bases(f, spans, q);
 }
 
+static int by_index(const void *x, const void *y)
+{
+    const Sherd__V1__IndexPlace *p = (*(Sherd__V1__Base *const *)x)->index;
+    const Sherd__V1__IndexPlace *q = (*(Sherd__V1__Base *const *)y)->index;
+    uint64_t left = (uint64_t)p->table_id << 32 | p->index_id;
+    uint64_t right = (uint64_t)q->table_id << 32 | q->index_id;
+    return (left > right) - (left < right);
+}
+
+Sherd__V1__BranchDesc *bases_sort(Sherd__V1__BranchDesc *b)
+{
+    if (b != NULL && b->n_bases > 0) {
+        qsort((void *)b->bases, b->n_bases, sizeof(Sherd__V1__Base *), by_index);
+    }
+    return b;
+}
+
+Sherd__V1__Base *bases_find(const Sherd__V1__BranchDesc *b, Sherd__V1__IndexPlace *index)
+{
+    if (b->n_bases == 0) {
+        return NULL;
+    }
+    Sherd__V1__Base *wanted = &(Sherd__V1__Base){.index = index};
+    Sherd__V1__Base **found = (Sherd__V1__Base **)bsearch(
+        (void *)&wanted, (void *)b->bases, b->n_bases, sizeof(Sherd__V1__Base *), by_index);
+    return found != NULL ? *found : NULL;
+}
+
 struct status *index_check_base(struct fiber *f, struct router *r, const Sherd__V1__BranchDesc *b,
                                 const Sherd__V1__TableDesc *t, const Sherd__V1__IndexDesc *ix)
 {
     SCOPED_ARENA(a);
     struct span_set spans = {.a = a};
     Sherd__V1__Base none = SHERD__V1__BASE__INIT;
-    Sherd__V1__Base *base = &none;
     none.index = index_place_of(a, t, ix);
-    for (size_t i = 0; i < b->n_bases; i++) {
-        const Sherd__V1__IndexPlace *x = b->bases[i]->index;
-        base = x->table_id == t->id && x->index_id == ix->index_id ? b->bases[i] : base;
-    }
+    Sherd__V1__Base *base = bases_find(b, none.index);
     TRY(span_set_add(&spans, none.index, 0));
-    return span_set_visit(f, r, &spans, SHARDS_AT_ONCE, compare_base, base);
+    return span_set_visit(f, r, &spans, SHARDS_AT_ONCE, compare_base, base != NULL ? base : &none);
 }

@@ -49,6 +49,10 @@ struct status *shard_spans_read(struct fiber *f, struct shard_spans *spans, uint
                                 uint32_t span_bytes, struct arena *a,
                                 Sherd__V1__LayerReadReply **out) STATUS_MUST_CHECK;
 
+/* Prepares a record, which may be NULL, for the next two functions, and returns it. */
+Sherd__V1__BranchDesc *bases_sort(Sherd__V1__BranchDesc *b);
+/* NULL if the index has no base. */
+Sherd__V1__Base *bases_find(const Sherd__V1__BranchDesc *b, Sherd__V1__IndexPlace *index);
 /* CORRUPT if a shard of the index has another base for it than the branch's record names. */
 struct status *index_check_base(struct fiber *f, struct router *r, const Sherd__V1__BranchDesc *b,
                                 const Sherd__V1__TableDesc *t,
