@@ -8,6 +8,7 @@
 
 #include "base/buggify.h"
 #include "base/log.h"
+#include "base/mem.h"
 #include "base/order.h"
 #include "base/turn.h"
 #include "ddl/index/index_sharding.h"
@@ -652,6 +653,28 @@ static struct status *put_objects(struct planning *p)
     return renew_index_code(p);
 }
 
+/* Once a change is logged, it cannot be refused. The log, the stores and the caches then hold copies of it,
+ * and its descriptors are decoded. The factors come from test_large_catalog --long. */
+static struct status *check_memory(const struct ddl *d)
+{
+    enum { COPIES = 8, BYTES_PER_KEY = 1024, SMALL_BYTES = 8 << 20 };
+    size_t bytes = 0;
+    for (size_t i = 0; i < d->change.txn.n_puts; i++) {
+        bytes += d->change.txn.puts[i]->key.len + d->change.txn.puts[i]->value.len;
+    }
+    if (bytes <= SMALL_BYTES || mem_limit() == 0) {
+        return NULL;
+    }
+    size_t needed = mem_used() + COPIES * bytes + BYTES_PER_KEY * d->change.txn.n_puts;
+    if (needed <= mem_limit()) {
+        return NULL;
+    }
+    struct status *st = status_sql(LIMIT, "53200", "out of memory for the definitions of the new tables");
+    st = status_detail(st, "The node needs about %zu MB, and may use %zu MB.", needed >> 20,
+                       mem_limit() >> 20);
+    return status_hint(st, "Raise node.memory_mb, or restore fewer tables at a time.");
+}
+
 static struct status *store(struct planning *p, struct job_run *run)
 {
     SCOPED_CHANGE(now, p->d->f, run->router);
@@ -665,6 +688,7 @@ static struct status *store(struct planning *p, struct job_run *run)
     plan.roles = ARENA_ARRAY(now.a, uint32_t, p->roles.count + 1);
     TRY(p->wish->is_branch ? branch_plan(p, now.a, &plan.branch) : NULL);
     TRY(put_objects(p));
+    TRY(check_memory(p->d));
     for (int pass = 0; pass < 2; pass++) { /* See restore_slices() for the order. */
         EACH_OBJECT(o, p)
         {
@@ -743,13 +767,7 @@ struct status *restore_plan_dry(struct ddl *d, const struct restore_wish *wish, 
     ASSERT(wish->is_dry);
     ASSERT(wish->level == LEVEL_WHOLE);
     TRY(plan_objects(d, wish, out));
-    TRY(put_objects(out));
-    for (size_t i = 0; i < d->change.txn.n_puts; i++) {
-        const Sherd__V1__MetaPut *put = d->change.txn.puts[i];
-        catalog_overlay_put(d->catalog, pb_slice(put->key), pb_slice(put->value));
-        TRY(turn_share(d->f));
-    }
-    return NULL;
+    return put_objects(out);
 }
 
 void plan_tell(const struct planning *p, struct status *notice)

@@ -42,7 +42,7 @@ struct status *template_plan(struct fiber *f, struct job_run *run) STATUS_MUST_C
 struct status *restore_plan_trial(struct fiber *f, struct job_run *run,
                                   const struct chain *chain) STATUS_MUST_CHECK;
 /* For VERIFY: plans a restore into an empty cluster, and changes nothing in this one. The objects keep
- * their ids. d->catalog is an empty overlay, which receives them. */
+ * their ids. d->catalog is empty, and d->change receives them. */
 struct planning;
 struct status *restore_plan_dry(struct ddl *d, const struct restore_wish *wish,
                                 struct planning *out) STATUS_MUST_CHECK;

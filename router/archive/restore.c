@@ -18,6 +18,7 @@
 #include "base/turn.h"
 #include "ddl/binding.h"
 #include "metadata/bases.h"
+#include "metadata/large_catalog.h"
 #include "schema/logging.h"
 #include "schema/ranges.h"
 
@@ -173,8 +174,9 @@ static struct status *publish(struct fiber *f, const struct restore *x, struct j
         x->branch->branch->created_at = d.change.txn.commit;
         ddl_put(&d, key_id4(&d, META_PREFIX_BASE, x->branch->branch->database_id), x->branch->branch);
     }
-    catalog_unref(x->d->catalog); /* The overlay is as large as the catalog that is about to come. */
+    struct catalog *overlay = x->d->catalog; /* It is as large as the catalog that is about to come. */
     x->d->catalog = catalog_ref(d.catalog);
+    catalog_release(f, overlay);
     return job_end(&d, run);
 }
 

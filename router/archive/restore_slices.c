@@ -215,12 +215,12 @@ uint64_t restore_table_bytes(const Sherd__V1__TableDesc *t, uint64_t rows, uint6
 }
 
 /* A backup does not tell whether its rows are new or replace earlier ones, so all count. */
-static uint64_t plain_bytes_of(const struct chain *c, const struct restore *x, size_t table)
+static uint64_t plain_bytes_of(const struct chain *c, const Sherd__V1__TableDesc *old,
+                               const Sherd__V1__TableDesc *t)
 {
-    const Sherd__V1__TableDesc *t = restore_fresh_table(x, table); /* The old form has no indexes. */
     const Sherd__V1__ArchiveSpace *space;
     uint64_t bytes = 0, versions = 0;
-    for (int n = 0; (space = restore_space_at(c, n, x->old[table])) != NULL; n++) {
+    for (int n = 0; (space = restore_space_at(c, n, old)) != NULL; n++) {
         for (size_t i = 0; i < space->n_pieces; i++) {
             for (size_t k = 0; k < space->pieces[i]->n_files; k++) {
                 const Sherd__V1__ArchiveFile *file = space->pieces[i]->files[k];
@@ -232,16 +232,45 @@ static uint64_t plain_bytes_of(const struct chain *c, const struct restore *x, s
     return restore_table_bytes(t, versions, bytes);
 }
 
+/* It decodes one table at a time, and keeps only the first. */
+static struct status *measure_plan(struct ddl *d, const Sherd__V1__RestorePlan *plan,
+                                   const struct chain *chain, Sherd__V1__TableDesc **out_first,
+                                   uint64_t *io_bytes)
+{
+    const ProtobufCMessageDescriptor *type = &sherd__v1__table_desc__descriptor;
+    Sherd__V1__MetaPut **puts = plan->change->puts;
+    struct id_map by_new_id = {.a = d->a}, by_old_id = {.a = d->a}; /* 1 + the index in puts */
+    for (uint32_t i = 0; i < plan->change->n_puts; i++) {
+        if (slice_has_prefix(pb_slice(puts[i]->key), slice_str("table/"))) {
+            id_map_put(&by_new_id, get_u32(puts[i]->key.data + strlen("table/")), i + 1);
+        }
+    }
+    for (size_t i = 0; i + 1 < plan->n_ids; i += 2) {
+        id_map_put(&by_old_id, plan->ids[i], id_map_get(&by_new_id, plan->ids[i + 1]));
+    }
+    for (size_t i = 0; i < plan->n_tables; i++) {
+        SCOPED_ARENA(a);
+        Sherd__V1__TableDesc *old, *t;
+        TRY(pb_unpack(type, a, pb_slice(plan->tables[i]), (void **)&old));
+        uint32_t at = id_map_get(&by_old_id, old->id);
+        ASSERT(at != 0);
+        TRY(pb_unpack(type, i == 0 ? d->a : a, pb_slice(puts[at - 1]->value), (void **)&t));
+        *out_first = i == 0 ? t : *out_first;
+        *io_bytes += plain_bytes_of(chain, old, t);
+        TRY(turn_share(d->f));
+    }
+    return NULL;
+}
+
 struct status *restore_check_room(struct fiber *f, struct session *s, uint64_t job,
                                   const struct chain *chain)
 {
     SCOPED_CHANGE(d, f, session_router(s));
-    struct restore x;
+    Sherd__V1__RestorePlan *plan;
+    Sherd__V1__TableDesc *first = NULL;
     uint64_t bytes = 0;
-    TRY(restore_read_plan(&d, job, &x));
-    for (size_t i = 0; x.plan != NULL && i < x.plan->n_tables; i++) {
-        bytes += plain_bytes_of(chain, &x, i);
-    }
+    TRY(record_read(&d, key_id8(&d, KEY_PLAN, job), &sherd__v1__restore_plan__descriptor, &plan));
+    TRY(plan != NULL ? measure_plan(&d, plan, chain, &first, &bytes) : NULL);
     if (bytes == 0) {
         return NULL;
     }
@@ -250,7 +279,7 @@ struct status *restore_check_room(struct fiber *f, struct session *s, uint64_t j
         "Run SELECT sherd_cancel_job(%llu) in another session, and free space or add nodes. If a "
         "disk gets low, the restore fails, and other writes are refused until it has been undone.",
         (unsigned long long)job);
-    return outlook_warn(&d, s, restore_fresh_table(&x, 0), "the restore", hint, bytes);
+    return outlook_warn(&d, s, first, "the restore", hint, bytes);
 }
 
 /* ---- progress ---- */

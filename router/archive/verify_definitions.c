@@ -8,6 +8,8 @@
 #include "analyze/routine/index_code.h"
 #include "base/turn.h"
 #include "catalog/extensions/reference_systems.h"
+#include "metadata/key_kinds.h"
+#include "metadata/large_catalog.h"
 #include "sql/spatial/reference.h"
 
 enum { PACE_BYTES = 1 << 20, KEYS_BYTES_MAX = 32 << 20 };
@@ -18,7 +20,7 @@ struct checked_index {
 };
 
 struct rehearsal {
-    struct ddl d; /* Its catalog is what the restore would publish. */
+    struct ddl d; /* Its change is what the restore would publish. */
     struct planning plan;
     struct place *place;
     struct chain chain;
@@ -116,7 +118,7 @@ static bool can_compute(const struct rehearsal *x, const Sherd__V1__TableDesc *t
 
 static struct status *judge(const struct rehearsal *x, const struct entries *e, struct status *st)
 {
-    if (!error_is_of_data(st)) {
+    if (st == NULL || !error_is_of_data(st)) {
         return st;
     }
     struct status *refusal = status_sql(
@@ -203,11 +205,44 @@ static struct status *check_rows(struct rehearsal *x, const struct object *o,
     }
 }
 
+static bool can_fail(const Sherd__V1__TableDesc *t, const Sherd__V1__IndexDesc *ix)
+{
+    return ix->inverted || index_is_computed(t, ix);
+}
+
+/* Fills the catalog with the databases that have an index to check. */
+static struct status *decode_databases(struct rehearsal *x)
+{
+    struct id_map wanted = {.a = x->d.a};
+    EACH_OBJECT(o, &x->plan)
+    {
+        for (size_t i = 1; o->is_taken && o->has_rows && i < o->table->n_indexes; i++) {
+            if (can_fail(o->table, o->table->indexes[i])) {
+                id_map_put(&wanted, o->database_id, 1);
+            }
+        }
+    }
+    for (size_t i = 0; i < x->d.change.txn.n_puts; i++) {
+        const Sherd__V1__MetaPut *put = x->d.change.txn.puts[i];
+        uint32_t database = key_ids_of(pb_slice(put->key), pb_slice(put->value)).database;
+        if (database == 0 || id_map_get(&wanted, database) != 0) {
+            catalog_overlay_put(x->d.catalog, pb_slice(put->key), pb_slice(put->value));
+            TRY(arena_reserve(x->d.a, 0));
+        }
+        TRY(turn_share(x->d.f));
+    }
+    return NULL;
+}
+
 static struct status *check_table(struct rehearsal *x, const struct object *o)
 {
     SCOPED_ARENA(a);
     struct ddl d = {.f = x->d.f, .router = x->d.router, .a = a, .catalog = x->d.catalog};
     const Sherd__V1__TableDesc *t = catalog_table_by_id(d.catalog, o->id);
+    if (object_with(&x->plan, o->database_id) != NULL &&
+        catalog_database_by_id(d.catalog, o->database_id) == NULL) {
+        return NULL; /* See decode_databases(). */
+    }
     if (t == NULL || object_with(&x->plan, t->database_id) == NULL) {
         return status_new(CORRUPT, "the descriptor of table \"%s\" cannot be used", o->name);
     }
@@ -216,7 +251,7 @@ static struct status *check_table(struct rehearsal *x, const struct object *o)
     find_systems(x, o);
     for (size_t i = 1; i < t->n_indexes; i++) {
         Sherd__V1__IndexDesc *ix = t->indexes[i];
-        if (!ix->inverted && !index_is_computed(t, ix)) {
+        if (!can_fail(t, ix)) {
             continue;
         }
         struct entries *e = NULL;
@@ -239,6 +274,7 @@ static struct status *rehearse(struct rehearsal *x, struct restore_wish *wish)
     ddl_change_init(&x->d);
     key_set_init(&x->srids, x->d.a);
     TRY(restore_plan_dry(&x->d, wish, &x->plan));
+    TRY(decode_databases(x));
     EACH_OBJECT(o, &x->plan)
     {
         if (o->is_taken && o->has_rows) {
@@ -261,7 +297,7 @@ static struct status *check_backup(struct fiber *f, struct router *r, struct pla
                           .chain.name = name,
                           .options = v};
     struct status *st = rehearse(&x, &wish);
-    catalog_unref(x.d.catalog);
+    catalog_release(f, x.d.catalog);
     if (st != NULL && strcmp(st->sqlstate, "58P01") == 0) {
         status_free(st); /* Its files were there a moment ago, so it has expired. */
         return NULL;

@@ -15,7 +15,6 @@ import time
 
 import psycopg2.errors
 
-import turns
 from cluster import Cluster, query
 from server import PORTS, Server, await_that, expect, metric
 from sites import one
@@ -96,6 +95,38 @@ def restore(source, args):
         expect_whole(target.start(PATIENCE).connect, f"d{args.databases}", args)
 
 
+def expect_nothing_restored(target):
+    await_jobs(target.connect())
+    expect(one(target.connect(), "SELECT count(*) FROM pg_database WHERE datname = 'd1'") == 0, "the database is left")
+
+
+def cancel(source, args):
+    """A restore that is cancelled while its plan is logged leaves nothing, and can be repeated. It needs --long."""
+    url = f"'file://{args.dir}/store'"
+    query(source.connect(), f"BACKUP CLUSTER TO {url}")
+    with PatientServer(values=args.values) as target, concurrent.futures.ThreadPoolExecutor() as pool:
+        conn = target.start().connect()
+        running = pool.submit(query, conn, f"RESTORE CLUSTER FROM {url}")
+        await_that(lambda: running.done() or metric(target.ports["http"], "sherd_meta_pieces_total"), "a piece in the log", PATIENCE)
+        query(target.connect(), "SELECT sherd_cancel_job(id) FROM sherd_jobs")
+        expect(isinstance(running.exception(), psycopg2.errors.QueryCanceled), f"it ended with {running.exception()!r}")
+        expect_nothing_restored(target)
+        query(conn, f"RESTORE CLUSTER FROM {url}")
+        expect_whole(target.connect, "d1", args)
+
+
+def refusal(source, args):
+    """A node with too little memory refuses the restore. It needs --long with 20,000 tables or more."""
+    url = f"'file://{args.dir}/store'"
+    query(source.connect(), f"BACKUP CLUSTER TO {url}")
+    limit_mb = args.long // 39
+    with PatientServer(values={**args.values, "node.memory_mb": limit_mb}) as target:
+        with step("refusal", target.start()), contextlib.suppress(psycopg2.errors.OutOfMemory):
+            query(target.connect(), f"RESTORE CLUSTER FROM {url}")
+        expect_nothing_restored(target)
+        expect(usage(target)[2] <= limit_mb, f"the node has used more than {limit_mb} MB")
+
+
 def failover(source, args):
     """The metadata leader of three nodes is killed while it logs the plan of a restore, and later comes back."""
     def read(node, name):
@@ -151,12 +182,13 @@ def standby(source, args):
         await_jobs(source.connect())
 
 
-CASES = {"restore": restore, "standby": standby, "branch": branch, "failover": failover, "create": lambda *_: None}
+CASES = {"restore": restore, "standby": standby, "branch": branch, "failover": failover, "cancel": cancel,
+         "refusal": refusal, "create": lambda *_: None}
 
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("cases", nargs="*", default=["restore", "standby"], help="restore, standby (with a branch), branch, failover, or create")
+    parser.add_argument("cases", nargs="*", default=["restore", "standby"], help=", ".join(CASES))
     parser.add_argument("--long", type=int, nargs="?", const=100000, metavar="TABLES")
     parser.add_argument("--databases", type=int, default=1)
     parser.add_argument("--stride", type=int, default=10, choices=[1, 10], help="one of so many tables has a row")
@@ -165,7 +197,6 @@ def main():
     parser.add_argument("--source", metavar="SHERDD", help="the server of an earlier release, which then writes the backup")
     args = parser.parse_args()
     args.each, args.padding, args.batch = (args.long // args.databases, 0, 200) if args.long else (60, 200000, 20)
-    turns.LONGEST_MS += (args.long or 0) // 12  # A loop decodes the catalog at its start, and applies a change, in one turn.
     with tempfile.TemporaryDirectory(prefix="sherd-test-") as scratch:
         args.dir = args.dir or scratch
         args.values = {"backup.directories": f"[{args.dir}]"}
