@@ -153,9 +153,6 @@ static void finish(struct fiber *f, struct client *c)
     sql_must(f, c, NULL, "ALTER ARCHIVE a PAUSE");
     sql_must(f, c, NULL, "BACKUP a");
     sql_must(f, c, NULL, "VERIFY ARCHIVE a");
-    if (version_has(meta_version(c->node->meta), FEATURE_TRIAL_RESTORES)) {
-        sql_must(f, c, NULL, "VERIFY ARCHIVE a RESTORE");
-    }
     world_await_none(f, c, "archive/job/");
     for (int n = 0; n < restore_count + sight_count; n += n < restore_count ? 1 : 3) {
         const struct sight *s = n < restore_count ? asked[n] : &sights[n - restore_count];
@@ -165,6 +162,9 @@ static void finish(struct fiber *f, struct client *c)
         }
         status_free(st);
         compare(f, c, n, s);
+    }
+    if (version_has(meta_version(c->node->meta), FEATURE_TRIAL_RESTORES)) {
+        sql_must(f, c, NULL, "VERIFY ARCHIVE a RESTORE");
     }
     sql_must(f, c, NULL, "DROP ARCHIVE a WITH FILES");
     if (version_has(meta_version(c->node->meta), FEATURE_SITE_ARCHIVES)) {
