@@ -6,6 +6,7 @@
 
 #include "base/scoped.h"
 #include "metadata/client.h"
+#include "metadata/catalog.h"
 
 void meta_key(struct buf *out, const char *prefix, uint64_t id, int id_bytes)
 {
@@ -126,4 +127,25 @@ uint32_t meta_replication_factor(const struct omap *map)
     const struct omap_entry *e = omap_get(map, slice_str(META_PREFIX_SETTING "replication_factor"));
     uint8_t digit = e != NULL && e->value_len == 1 ? omap_entry_value(e).data[0] : 0;
     return digit >= '1' && digit <= '9' ? (uint32_t)(digit - '0') : FACTOR_DEFAULT;
+}
+
+void catalog_extension_key(struct buf *out, uint32_t database_id, const char *name)
+{
+    meta_key(out, META_PREFIX_EXTENSION, database_id, 4);
+    buf_put_slice(out, slice_str(name));
+}
+
+void catalog_comment_key(struct buf *out, uint32_t class_id, uint32_t object_id, uint32_t sub_id)
+{
+    meta_key(out, META_PREFIX_COMMENT, class_id, 4);
+    buf_put_u32(out, object_id);
+    buf_put_u32(out, sub_id);
+}
+
+void catalog_access_key(struct buf *out, struct access_id id)
+{
+    meta_key(out, META_PREFIX_ACCESS, id.kind, 4);
+    buf_put_u32(out, id.object);
+    buf_put_u32(out, id.sub);
+    buf_put_u32(out, id.database);
 }

@@ -770,12 +770,6 @@ const Sherd__V1__TypeDesc *catalog_type_by_id(const struct catalog *c, uint32_t 
     return x != NULL ? &x->type : t;
 }
 
-void catalog_extension_key(struct buf *out, uint32_t database_id, const char *name)
-{
-    meta_key(out, META_PREFIX_EXTENSION, database_id, 4);
-    buf_put_slice(out, slice_str(name));
-}
-
 const Sherd__V1__ExtensionDesc *catalog_extension(const struct catalog *c, uint32_t database_id,
                                                   const char *name)
 {
@@ -1048,13 +1042,6 @@ uint64_t catalog_routines_stamp(const struct catalog *c)
 
 /* ---- comments ---- */
 
-void catalog_comment_key(struct buf *out, uint32_t class_id, uint32_t object_id, uint32_t sub_id)
-{
-    meta_key(out, META_PREFIX_COMMENT, class_id, 4);
-    buf_put_u32(out, object_id);
-    buf_put_u32(out, sub_id);
-}
-
 const char *catalog_comment(const struct catalog *c, uint32_t class_id, uint32_t object_id,
                             uint32_t sub_id)
 {
@@ -1079,14 +1066,6 @@ void catalog_each_comment_of(const struct catalog *c, uint32_t class_id, uint32_
 /* ---- access ---- */
 
 CATALOG_EACH(access, META_PREFIX_ACCESS, Sherd__V1__AccessDesc)
-
-void catalog_access_key(struct buf *out, struct access_id id)
-{
-    meta_key(out, META_PREFIX_ACCESS, id.kind, 4);
-    buf_put_u32(out, id.object);
-    buf_put_u32(out, id.sub);
-    buf_put_u32(out, id.database);
-}
 
 const Sherd__V1__AccessDesc *catalog_access(const struct catalog *c, struct access_id id)
 {
