@@ -27,8 +27,8 @@
 #include "base/mem.h"
 #include "base/scoped.h"
 #include "borders.h"
-#include "diverged.h"
 #include "cache/base_map.h"
+#include "diverged.h"
 #include "keys.h"
 #include "locality.h"
 #include "place.h"
@@ -112,12 +112,43 @@ Sherd__V1__NodeDesc *sched_node(const struct sched_view *v, uint64_t node_id)
     return i < v->node_count ? v->nodes[i] : NULL;
 }
 
+struct job_reading {
+    struct arena *a;
+    struct sched_jobs all;
+};
+
+/* Routers run schema changes. One may list 100,000 tables, so the scheduler gets only its id and kind. */
+static bool read_job(void *ctx, struct omap_entry *e)
+{
+    enum { SCHEMA_FIELD = 30 };
+    struct job_reading *x = ctx;
+    struct reader r;
+    struct slice bytes;
+    uint64_t field = 0;
+    Sherd__V1__JobDesc *job = NULL;
+    reader_init(&r, omap_entry_value(e));
+    while (job == NULL && pb_next_bytes(&r, &field, &bytes)) {
+        if (field == SCHEMA_FIELD) {
+            job = ARENA_NEW(x->a, Sherd__V1__JobDesc);
+            sherd__v1__job_desc__init(job);
+            job->id = meta_key_id(omap_entry_key(e), META_PREFIX_JOB);
+            job->kind = SHERD__V1__JOB_KIND__JOB_SCHEMA;
+        }
+    }
+    if (job != NULL || !status_consume(pb_unpack(&sherd__v1__job_desc__descriptor, x->a,
+                                                 omap_entry_value(e), (void **)&job))) {
+        x->all.jobs[x->all.count++] = job;
+    }
+    return true;
+}
+
 struct sched_jobs sched_jobs_read(struct meta_sched *m, struct arena *a)
 {
-    struct sched_jobs j = {0};
-    j.count = meta_read_all(&m->server->fsm.map, META_PREFIX_JOB, &sherd__v1__job_desc__descriptor,
-                            a, &j.jobs);
-    return j;
+    const struct omap *map = &m->server->fsm.map;
+    struct job_reading x = {.a = a};
+    x.all.jobs = ARENA_ARRAY(a, Sherd__V1__JobDesc *, meta_count(map, META_PREFIX_JOB) + 1);
+    omap_scan_prefix(map, slice_str(META_PREFIX_JOB), read_job, &x);
+    return x.all;
 }
 
 bool sched_is_spoken_for(struct meta_sched *m, uint64_t shard_id)
@@ -503,7 +534,8 @@ static void work_off(struct meta_sched *m, size_t kind)
 {
     struct list blocked, *link;
     list_head_init(&blocked);
-    for (unsigned count = 0; count < BLOCKED_MAX && (link = list_pop_front(&m->backlogs[kind])) != NULL;) {
+    for (unsigned count = 0;
+         count < BLOCKED_MAX && (link = list_pop_front(&m->backlogs[kind])) != NULL;) {
         struct sched_shard *ss = LIST_ITEM(link - kind, struct sched_shard, backlog_links[0]);
         if (ss->desc != NULL && !work_kinds[kind].try_start(m, ss)) {
             list_push_back(&blocked, link);

@@ -108,7 +108,7 @@ def cancel(source, args):
         conn = target.start().connect()
         running = pool.submit(query, conn, f"RESTORE CLUSTER FROM {url}")
         await_that(lambda: running.done() or metric(target.ports["http"], "sherd_meta_pieces_total"), "a piece in the log", PATIENCE)
-        query(target.connect(), "SELECT sherd_cancel_job(id) FROM sherd_jobs")
+        query(target.connect(), "SELECT sherd_cancel_job(job_id) FROM sherd_jobs")
         expect(isinstance(running.exception(), psycopg2.errors.QueryCanceled), f"it ended with {running.exception()!r}")
         expect_nothing_restored(target)
         query(conn, f"RESTORE CLUSTER FROM {url}")
