@@ -366,9 +366,11 @@ struct wiping {
     size_t count, work; /* deleted keys; and these with the seeks, by their weight */
     uint64_t bytes;
     uint64_t site_run;
+    bool has_many_ranges; /* Their seeks end in the same blocks, which may be large. */
 };
 
 enum {
+    MANY_RANGES = 256,
     SEEK_WORK = 2,
     CHUNK_WORK = SHARD_WIPE_BATCH / (SHARD_SCAN_BYTES / SHARD_PIECE_BYTES * SHARD_PIECE_CUTS),
 };
@@ -403,7 +405,9 @@ static struct status *log_wiped(struct fiber *f, struct wiping *w)
 static struct status *wipe_keys(struct wiping *w)
 {
     size_t work_each = w->pos.data[0] == 'b' ? CHUNK_WORK : 1;
-    struct store_iter *it = store_iter_create_bulk(w->p->state->store, NULL);
+    struct store *store = w->p->state->store;
+    struct store_iter *it =
+        w->has_many_ranges ? store_iter_create(store, NULL) : store_iter_create_bulk(store, NULL);
     store_iter_end_at(it, buf_slice(&w->limit));
     for (store_iter_seek(it, buf_slice(&w->pos));
          w->work < SHARD_WIPE_BATCH && store_iter_valid(it) &&
@@ -453,6 +457,7 @@ struct status *gc_wipe_in_run(struct fiber *f, struct part *p, const struct key_
                               size_t n, uint64_t site_run)
 {
     struct wiping w SCOPED(wiping_deinit) = {.p = p, .site_run = site_run};
+    w.has_many_ranges = n >= MANY_RANGES;
     TRY(check_run(&w));
     TRY(bases_delete(f, p, ranges, n));
     entry_begin(&w.entry);
