@@ -133,7 +133,9 @@ bool run_watch(struct shell *sh, struct arguments *in)
         print_watch_title(sh, w.seconds);
         is_well = shell_run_to(sh, sql, &to) && ferror(sh->out) == 0;
     } while (is_well && to.returned >= to.min_rows && --w.count != 0 && shell_pause(w.seconds));
-    (void)fputc('\n', stdout);
+    if (sh->connection != NULL && sherd_is_connected(sh->connection)) {
+        (void)fputc('\n', stdout);
+    }
     sh->has_pager = had_pager;
     (void)shell_on_interrupt(before);
     return is_well;

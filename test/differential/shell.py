@@ -95,6 +95,9 @@ class Comparison:
         # A stray quote can expose a \t, which hides the shell's command tags, or an \echo with an apostrophe.
         if b"Tuples only is on" in ours.output or theirs.errors.count(OPEN_QUOTE) > ours.errors.count(OPEN_QUOTE):
             theirs = theirs._replace(output=ours.output)
+        # psql leaves a variable with invalid text unexpanded, which gives a syntax error. The shell reports the encoding instead.
+        if b"multibyte character" in theirs.errors:
+            ours, theirs = (x._replace(output=x.output.replace(b"22021", b"42601")) for x in (ours, theirs))
         differing = [part for part in ("data", "status", "output", "files") if getattr(ours, part) != getattr(theirs, part)]
         return differing[0] if differing else "same", ours, theirs
 
