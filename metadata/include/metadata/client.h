@@ -1,47 +1,13 @@
-/* clang-format off */
 /*
  * The metadata group as its users see it: a cached copy of the key-value space kept fresh by a
  * watch, compare-and-set changes, timestamps, id allocation, sequences. Each node has one client.
  *
- * Key space (values are the protobuf messages of api/proto/sherd/v1/catalog.proto, ids as 8 or 4 byte
- * big-endian so that order is numeric):
- *   cluster                          u64 cluster id, then the cluster's name
- *   node/<u64 id>                    NodeDesc
- *   shard/<range start key>          ShardDesc (the shard map, ordered by start key)
- *   db/<u32 id>  schema/<u32 id>  table/<u32 id>  seq/<u64 id>   descriptors
- *   type/<u32 id>                    TypeDesc: types that users make
- *   extension/<u32 database><name>   ExtensionDesc
- *   typeuse/<u32 id>                 u32 id of the table that got a column of the type last
- *   seqstate/<u64 id>                SequenceState (not in the watch: it would flood it)
- *   seqgeneration                    u64, which changes when nodes must drop the blocks that they keep
- *   name/db/<name>                   u32 id
- *   name/schema/<u32 db>/<name>      u32 id
- *   name/rel/<u32 db>/<u32 schema>/<name>
- *                                    'r' table, 'S' sequence, 'i' index, 'v' view + u64 id (of the
- *                                    table for an index)
- *   name/type/<u32 db>/<u32 schema>/<name>   u32 id
- *   role/<name>                      RoleDesc
- *   comment/<class><object><sub>     CommentDesc
- *   setting/<name>                   text; replication_factor: voters per shard, one digit, default 3;
- *                                    cluster_version: base/version.h, absent = 1
- *   job/<u64 id>                     JobDesc: the scheduler does it and removes the key. PRESPLIT of a
- *                                    hash-sharded table (put it together with the table), SPLIT by hand
- *                                    (shard_id, split_key), FENCE of a former router incarnation,
- *                                    SCHEMA: a schema change of several steps (jobs.h), by a router
- *   hold/, past/, archive/           of backups: past.c, router/archive/jobs.h
- *   base/, dropped/, standing, early, origin/   of branches: bases.h, history.h, origin.h
- *   diverged/<u64 shard><u64 replica>  Divergence: replica_check.h
- *   truncated/<u64 timestamp>        SchemaChange: router/ddl/table/kept_rows.h
- *   counter/<kind>                   last allocated id (not in the watch)
- *   advisory/<u64 incarnation>       u64 node id of a router that may have advisory locks (not in the watch)
- * Uniqueness of a name is the compare "must not exist" on its name/ key.
- * A new key that is not a descriptor must be listed in is_catalog() (past.c), or backups fail.
+ * metadata/key_kinds.h lists the keys.
  *
  * Thread rule: all on the node's loop. Pointers returned by meta_get/meta_scan are valid until the
  * next park of the calling fiber: copy, or use the decoded catalog (catalog.h) which is reference
  * counted.
  */
-/* clang-format on */
 #ifndef METADATA_CLIENT_H
 #define METADATA_CLIENT_H
 
