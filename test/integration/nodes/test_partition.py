@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 """A router that is cut off from the other nodes: what its transactions hold in the shards is freed, they cannot commit
-when the network is back, and nothing of them is left anywhere. Each node has a network namespace of its own; needs root
+once another writer has taken their rows, and nothing of them is left anywhere. Each node has a network namespace of its own; needs root
 (exit code 77 without).
 
 usage: test_partition.py [--long]     (also what nobody waits for, which is kept for a minute)
@@ -71,13 +71,16 @@ def cut_off(c, is_waited_for):
     took = time.monotonic() - begin
     print(f"  free after {took:.1f} s", flush=True)
     c.net.heal()
+    added = 100000 if is_waited_for else 0
     try:
         query(tx, "COMMIT")
-        raise RuntimeError("the transaction of the router that was cut off has committed")
+        if is_waited_for:
+            raise RuntimeError("the transaction of the router that was cut off has committed")
+        added = -sum(range(1, 51)) - 50  # Nobody has touched its rows, so it may be replayed, but only as a whole.
+        print("  it has committed", flush=True)
     except psycopg2.Error as e:
         check(e.pgcode, "40001", "what the client of the router that was cut off is told")
     until("nothing is left anywhere", 30, lambda: not any(held(c.nodes).values()))
-    added = 100000 if is_waited_for else 0
     check(query(other, "SELECT count(*), sum(v) FROM t"), [(100, 5050 + added)], "rows")
     query(tx, "ROLLBACK")
     query(tx, "UPDATE t SET v = 1 WHERE id = 1")
