@@ -204,9 +204,11 @@ static int note_sync(int fd)
 /* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp,readability-identifier-naming) */
 int __real_rename(const char *from, const char *to);
 int __real_unlink(const char *path);
+int __real_unlinkat(int dir, const char *path, int flags);
 int __wrap_fdatasync(int fd);
 int __wrap_rename(const char *from, const char *to);
 int __wrap_unlink(const char *path);
+int __wrap_unlinkat(int dir, const char *path, int flags);
 
 int __wrap_fdatasync(int fd)
 {
@@ -226,6 +228,13 @@ int __wrap_unlink(const char *path)
 {
     begin_call();
     return end_call(__real_unlink(path));
+}
+
+/* A worker removes the files of a stage with this call. None may vanish while an image is saved. */
+int __wrap_unlinkat(int dir, const char *path, int flags)
+{
+    pthread_mutex_lock(&mutex);
+    return end_call(__real_unlinkat(dir, path, flags));
 }
 /* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp,readability-identifier-naming) */
 
