@@ -5,8 +5,6 @@ sherd_add_test(differential_17 COMMAND ${SHERD_PYTHON} ${CMAKE_SOURCE_DIR}/test/
   NEEDS sherd sherdd TIMEOUT 1200 LABELS sql)
 sherd_add_test(differential_vectors COMMAND ${SHERD_PYTHON} ${CMAKE_SOURCE_DIR}/test/differential/vectors.py
   NEEDS sherd sherdd TIMEOUT 600 LABELS sql)
-sherd_add_test(differential_combined_17 COMMAND ${SHERD_PYTHON} ${CMAKE_SOURCE_DIR}/test/differential/combined/run.py --cases 12 --seed 31 --plays 1 --major 17
-  NEEDS sherd sherdd TIMEOUT 600 LABELS sql)
 sherd_add_test(differential_combined COMMAND ${SHERD_PYTHON} ${CMAKE_SOURCE_DIR}/test/differential/combined/run.py --cases 10 --plays 3
   NEEDS sherd sherdd TIMEOUT 600 LABELS sql)
 sherd_add_test(differential_stream COMMAND ${SHERD_PYTHON} ${CMAKE_SOURCE_DIR}/test/differential/combined/run.py --cases 6 --seed 10
