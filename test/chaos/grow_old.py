@@ -130,7 +130,7 @@ class Life:
             self.journal.note(f"growth is not judged in a run of less than {TREND_MINUTES_MIN} minutes")
             return
         quarters = [(self.at(n / 4), self.at((n + 1) / 4)) for n in range(4)]
-        self.resources.judge(*quarters[2:])
+        self.resources.judge(*quarters[1:])
         for name in [step.__name__ for step in self.checks] + [f"writer {writer}" for writer in range(WRITERS)]:
             if not all(any(begin <= at < end for at in self.journal.successes[name]) for begin, end in quarters):
                 self.journal.find("no progress", f"{name} has not succeeded in every quarter of the run")

@@ -367,6 +367,13 @@ class Aging(unittest.TestCase):
         for after, grown in ((52, 30, 3), []), ((70, 10, 0.1), ["heap_mb"]), ((50, 30, 1), ["latency_p50_ms"]):
             self.assertEqual([name for name in before if resources.has_grown(name, before, dict(zip(before, after)))], grown)
 
+    def test_slow_growth_of_stored_data(self):
+        for sizes, grows in ((30, 42, 53), True), ((30, 33, 32), False):
+            watch = resources.Resources(mock.Mock(nodes=[]), None, None, mock.Mock())
+            watch.samples = dict.fromkeys(("all", "transfers"), 5 * [(at, {"rows_mb": size}) for at, size in enumerate(sizes)])
+            watch.judge((0, 1), (1, 2), (2, 3))
+            self.assertEqual(watch.journal.find.called, grows)
+
     def test_alerts(self):
         """A fault lasts from second 0 to 10, and the alert until the given second."""
         for name, end, findings in ("NodesDead", 30, 0), ("NodesDead", 100, 1), ("SlotLost", 10, 1), ("BackupFailed", 10, 1):

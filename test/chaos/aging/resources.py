@@ -21,6 +21,8 @@ GROWTH_MAX, SLOWDOWN_MAX = 1.15, 1.5
 # Fences move between the nodes with the leaders.
 SLACK = {"resident_mb": 24, "heap_mb": 4, "raft_memory_mb": 32, "raft_mb": 48, "rows_mb": 8, "logs_mb": 2, "descriptors": 8, "threads": 2,
          "sockets": 4, "mappings": 100, "series": 10, "metadata_keys": 20, "fences": 60, "replicas": 3, "backups_mb": 4}
+# Restarts do not reset these, so they can be compared over a longer time, in which slow growth exceeds the allowance.
+STORED = ("rows_mb", "raft_mb", "backups_mb", "metadata_keys")
 
 
 def megabytes_in(*folders):
@@ -134,14 +136,14 @@ class Resources:
         self.sample_latency(since)
 
     def judge(self, *quarters):
-        """Compares the medians of two periods."""
+        """Compares the medians of the last of three periods with those of the second, and for stored data also of the first."""
         for subject in *(f"node {node.number}" for node in self.sites.nodes), "all", "transfers":
             periods = [[figures for at, figures in self.samples[subject] if begin <= at < end] for begin, end in quarters]
             if min(map(len, periods)) < 5:
                 self.journal.find("too few samples", subject)
                 continue
-            before, after = ({name: statistics.median(f[name] for f in period) for name in period[0]} for period in periods)
+            early, before, after = ({name: statistics.median(f[name] for f in period) for name in period[0]} for period in periods)
             self.journal.note(f"trend of {subject}: " + ", ".join(f"{name} {before[name]:.1f} to {after[name]:.1f}" for name in before))
             for name in before:
-                if has_grown(name, before, after):
-                    self.journal.find(f"{name} grows", f"{subject}: {before[name]:.1f}, then {after[name]:.1f}")
+                if has_grown(name, before, after) or (name in STORED and has_grown(name, early, after)):
+                    self.journal.find(f"{name} grows", f"{subject}: {early[name]:.1f}, {before[name]:.1f}, then {after[name]:.1f}")
