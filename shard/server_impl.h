@@ -150,6 +150,10 @@ struct shard_server {
     struct metric *m_replicas, *m_follower_reads, *m_closes, *m_checksums, *m_local_moves;
     struct metric *m_leased_reads, *m_lease_revocations, *m_layer_reads;
     struct cpu_rate cpu; /* of the loop */
+    struct {
+        uint64_t deletions; /* store_deletions() at the last one */
+        uint64_t due_ns;    /* 0: none is scheduled */
+    } store_sweep;          /* sweep.c */
 };
 
 /* Spawns fn; stop cancels it and waits for its end. */

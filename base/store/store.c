@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "base/store/range.h"
+#include "base/store/sizes.h"
 #include "base/store/unflushed.h"
 #include "ldb_block.h"
 #include "ldb_levels.h"
@@ -74,6 +75,7 @@ void store_batch_clear(struct store_batch *b)
 {
     b->count = 0;
     b->bytes = 0;
+    b->deletions = 0;
     b->ops->batch_clear(b);
 }
 
@@ -88,6 +90,7 @@ void store_batch_delete(struct store_batch *b, struct slice key)
 {
     b->count++;
     b->bytes += key.len + RECORD_HEAD_BYTES;
+    b->deletions++;
     b->ops->batch_delete(b, key);
 }
 
@@ -104,11 +107,17 @@ size_t store_batch_count(const struct store_batch *b)
 struct status *store_write(struct store *s, struct store_batch *b, bool sync)
 {
     ASSERT(s->ops == b->ops);
+    s->deletions += b->deletions;
     struct status *st = s->ops->write(s, b, sync);
     if (s->hot != NULL) {
         store_hot_written(s->hot, st == NULL ? b : NULL);
     }
     return st;
+}
+
+uint64_t store_deletions(const struct store *s)
+{
+    return s->deletions;
 }
 
 struct status *store_flush(struct store *s)

@@ -62,6 +62,7 @@ struct store {
     struct ldb_cache *cache; /* or NULL */
     uint64_t whole_files_bytes; /* base/store/range.h; 0: the default */
     _Atomic unsigned snapshot_count;
+    _Atomic uint64_t deletions;
 };
 
 /* ---- store_merge.c ---- */
@@ -98,6 +99,7 @@ struct store_batch {
     const struct store_ops *ops;
     size_t count;
     size_t bytes; /* keys, values and some for their heads */
+    size_t deletions;
 };
 
 #endif

@@ -6,14 +6,20 @@
  * over all of them in one call. So each replica notes where keys were removed (state.h), and has that
  * range compacted once they are a fair share of it, or when VACUUM asks for it. A snapshot of the
  * store makes a compaction keep removed keys, so they stay noted until one has run without any.
+ *
+ * Those notes miss the records of commits, journals and metadata, and are lost when a replica closes.
+ * Deletion markers are too small to fill a level, so they would pile up, and with them the values
+ * that they hide. A *store sweep* therefore follows the deletions of the store as a whole.
  */
 #include "base/disk/space.h"
 #include "base/log.h"
 #include "base/store/range.h"
+#include "base/store/sizes.h"
 #include "server_impl.h"
 
 /* A sweep also rewrites the upper levels, so sweeps get only a tenth of the time. */
 enum { REST_FACTOR = 9, REST_MS_MAX = 60000 };
+enum { STORE_SWEEP_DELAY_MS = 4 * 60000, SMALL_STORE_BYTES = 256 << 20 };
 
 struct compaction {
     struct store *store;
@@ -72,7 +78,36 @@ static void take_range(struct removed_keys *k, struct compaction *c)
     }
 }
 
-/* Takes a range that VACUUM waits for from its replica, or else that with the most removed keys. */
+static uint64_t unswept_deletions(const struct shard_server *s)
+{
+    return store_deletions(s->o.state) - s->store_sweep.deletions;
+}
+
+static bool is_store_due(const struct shard_server *s)
+{
+    return s->store_sweep.due_ns != 0 && loop_now_ns(s->loop) >= s->store_sweep.due_ns;
+}
+
+/* A large store would take too long, so only the shards' own records are swept there (state.h). */
+static bool take_store(struct shard_server *s, struct compaction *c)
+{
+    struct slice start = slice_str(""), end = slice_str("\xff");
+    if (store_approximate_size(c->store, start, end) > SMALL_STORE_BYTES) {
+        start = slice_str("g");
+        end = slice_str("h");
+    }
+    s->store_sweep.due_ns = 0;
+    if (store_approximate_size(c->store, start, end) > unswept_deletions(s) * SHARD_SWEEP_BYTES_EACH) {
+        return false;
+    }
+    s->store_sweep.deletions = store_deletions(c->store);
+    *c = (struct compaction){.store = c->store};
+    buf_put_slice(&c->range.start, start);
+    buf_put_slice(&c->range.end, end);
+    return true;
+}
+
+/* Takes a range that VACUUM waits for, or else the store, or else the range with the most removed keys. */
 static bool take_due(struct shard_server *s, struct compaction *out)
 {
     struct removed_keys *most = NULL;
@@ -91,6 +126,10 @@ static bool take_due(struct shard_server *s, struct compaction *out)
                 s->swept_shard = r->shard_id;
             }
         }
+    }
+    if (is_store_due(s) && take_store(s, out)) {
+        s->swept_shard = 0;
+        return true;
     }
     if (most != NULL) {
         take_range(most, out);
@@ -149,9 +188,12 @@ void sweep_consider(struct replica *r)
 {
     struct shard_server *s = r->server;
     const struct removed_keys *k = r->state->removed;
+    if (s->store_sweep.due_ns == 0 && unswept_deletions(s) >= SHARD_SWEEP_KEYS) {
+        s->store_sweep.due_ns = loop_now_ns(s->loop) + ms_to_ns(STORE_SWEEP_DELAY_MS);
+    }
     if (!s->is_sweeping && !s->is_stopping &&
         (k[0].count >= SHARD_SWEEP_KEYS || k[1].count >= SHARD_SWEEP_KEYS ||
-         k[2].count >= SHARD_SWEEP_KEYS || find_wanted(r) != NULL)) {
+         k[2].count >= SHARD_SWEEP_KEYS || find_wanted(r) != NULL || is_store_due(s))) {
         s->is_sweeping = true;
         server_spawn(s, sweep, NULL);
     }

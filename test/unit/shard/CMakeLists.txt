@@ -10,7 +10,7 @@ endforeach()
 foreach(subject server layers)
   sherd_test(test_shard_${subject} SOURCES test_${subject}.c server_world.c ../metadata/meta_world.c ../../lib/sim_net.c
              ../../lib/sim_rpc.c LINK sherd::shard
-             PRIVATE_INCLUDE ${private} ${CMAKE_CURRENT_LIST_DIR}/../../lib TIMEOUT 600)
+             PRIVATE_INCLUDE ${private} ${CMAKE_CURRENT_LIST_DIR}/../../lib ${CMAKE_CURRENT_LIST_DIR}/../../../base TIMEOUT 600)
 endforeach()
 sherd_test(test_shard_pair SOURCES test_pair.c server_world.c ../metadata/meta_world.c ../../lib/sim_net.c ../../lib/sim_rpc.c
            LINK sherd::shard

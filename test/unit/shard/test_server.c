@@ -10,6 +10,7 @@
 #include "base/mem.h"
 #include "base/scoped.h"
 #include "server_impl.h"
+#include "store/store_internal.h"
 
 #include "cmocka_all.h"
 
@@ -44,6 +45,75 @@ static void one_node_writes_reads_and_restarts(void **state)
     world_spawn(&w, 1, read_back);
     world_run(&w, 60 * SECOND);
     finish();
+}
+
+static uint64_t row_bytes;
+static unsigned row_sweeps, record_sweeps;
+
+static bool has_key(struct slice start, struct slice end, const char *key)
+{
+    return slice_cmp(start, slice_str(key)) <= 0 && slice_cmp(slice_str(key), end) < 0;
+}
+
+static uint64_t pretend_size(struct store *s, struct slice start, struct slice end, bool is_on_disk)
+{
+    (void)s;
+    (void)is_on_disk;
+    return has_key(start, end, "d1") && has_key(start, end, "g1") ? row_bytes : 0;
+}
+
+static struct status *skip_flush(struct store *s)
+{
+    (void)s;
+    return NULL;
+}
+
+static void count_sweep(struct store *s, struct slice start, struct slice end)
+{
+    (void)s;
+    row_sweeps += has_key(start, end, "d1");
+    record_sweeps += has_key(start, end, "g1");
+}
+
+static void write_for_ten_minutes(struct fiber *f, struct world_node *n)
+{
+    for (int minute = 0; minute < 10; minute++) {
+        world_ok(put(f, n, 2, '=', "a", "1"), __FILE__, __LINE__);
+        world_ok(fiber_sleep(f, 60 * SECOND), __FILE__, __LINE__);
+    }
+}
+
+static void deleted_commit_records_are_compacted_once(void **state)
+{
+    (void)state;
+    SCOPED_BUF(key);
+    for (int is_large = 0; is_large < 2; is_large++) {
+        start(1, 1);
+        struct store *store = w.nodes[1].state;
+        struct store_batch *batch = store_batch_create(store);
+        for (uint64_t i = 0; i < SHARD_SWEEP_KEYS; i++) {
+            state_key_txn(&key, 2, 'C', (struct txn_id){9, i});
+            store_batch_delete(batch, buf_slice(&key));
+        }
+        assert_null(store_write(store, batch, false));
+        store_batch_destroy(batch);
+
+        /* The sweeps see a store with the same deletions, whose size we choose. */
+        struct store_ops ops = *store->ops;
+        ops.approximate_size = pretend_size;
+        ops.compact = count_sweep;
+        ops.flush = skip_flush;
+        struct store observed = {.ops = &ops, .deletions = store->deletions};
+        servers[1]->o.state = &observed;
+        row_bytes = is_large ? 1 << 30 : 1 << 20;
+        row_sweeps = record_sweeps = 0;
+        world_spawn(&w, 1, write_for_ten_minutes);
+        world_run(&w, 700 * SECOND);
+        servers[1]->o.state = store;
+        finish();
+        assert_int_equal(record_sweeps, 1);
+        assert_int_equal(row_sweeps, !is_large);
+    }
 }
 
 /* ---- three nodes ---- */
@@ -779,6 +849,7 @@ int main(void)
     log_set_level(LOG_WARN);
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(one_node_writes_reads_and_restarts),
+        cmocka_unit_test(deleted_commit_records_are_compacted_once),
         cmocka_unit_test(acknowledged_commits_survive_the_leader),
         cmocka_unit_test(a_leader_hands_over_before_it_is_removed),
         cmocka_unit_test(splits_under_load_lose_nothing_at_a_crash),

@@ -29,6 +29,9 @@ struct store_stats {
 /* All zero for a store in memory. */
 struct store_stats store_get_stats(struct store *s);
 
+/* How many deletions of single keys have been written since the store was opened. */
+uint64_t store_deletions(const struct store *s);
+
 /* Blocks until no flush or compaction is due, which makes the counts of a test repeatable. */
 void store_await_idle(struct store *s);
 
