@@ -676,6 +676,24 @@ def late_contact(c):
     c.start(t.leader)
 
 
+def refused_first_request(c):
+    """A first request that a split has turned away holds no lock, so the locks taken after it can outlast a crash."""
+    divided, t = Table(c, "refusing"), Table(c, "afterwards")
+    holders = []
+    for row, sql in enumerate((divided.lock(30), "UPDATE refusing SET v = v + 1 WHERE id = 31")):
+        rival, holder = divided.begin(divided.lock(30 + row)), divided.begin()
+        holders.append((rival, holder, divided.wait(holder, sql)))
+    divided.split()
+    divided.lead()  # The crash spares this shard.
+    for row, (rival, holder, waiting) in enumerate(holders, 1):
+        query(rival, "ROLLBACK")
+        waiting.result(60)
+        query(holder, t.lock(row))
+    c.kill(t.leader)
+    check([outcome(holder, "COMMIT") for _, holder, _ in holders], [None, None], "the commits")
+    c.start(t.leader)
+
+
 def resharding(c):
     t = Table(c, "spread")
     holder = t.begin(t.lock(1))
@@ -744,7 +762,7 @@ CASES = (leader_moves, split_and_merge, split_in_replay, released, first_request
          row_limit, error_after_move, lock_table_after_move, id_after_move, try_lock_after_move, refused_in_replay,
          replay_after_conflict, large_elsewhere, large_between_runs, large_replayed_twice, large_after_split, split_before_load,
          large_in_changed_shard, large_after_several_changes, large_absorbs_lost_lock, reused_sequence_values, late_contact, resharding,
-         splits_in_every_replay, graceful_stop, crash, stop_without_majority)
+         refused_first_request, splits_in_every_replay, graceful_stop, crash, stop_without_majority)
 
 
 def main(run_case):
