@@ -100,7 +100,13 @@ static struct status *split(struct command *c)
     if (c->dry_run) {
         return NULL;
     }
-    TRY(call(c, "/sherd.v1.Admin/SplitShard", &q));
+    struct status *st = call(c, "/sherd.v1.Admin/SplitShard", &q);
+    if (status_is(st, STATUS_TIMEOUT)) {
+        return status_hint(status_wrap(st, "shard %" PRIu64 " is not split yet", q.shard_id),
+                           "A split waits for open transactions that cannot be replayed, and "
+                           "continues when they end. Look for them in pg_stat_activity.");
+    }
+    TRY(st);
     TRY(cluster_status(c->host, c->port, CALL_MS, c->arena, &r));
     for (size_t i = 1; i < r->n_shards; i++) { /* they are in the order of their keys */
         if (r->shards[i - 1]->shard_id == q.shard_id) {
