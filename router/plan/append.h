@@ -28,6 +28,12 @@ struct append {
     bool is_looked_up; /* as of a scan */
 };
 
+/* A leaf that fails the statement with 40001 if it is read (ddl/table/fill_snapshot.h). */
+struct unreadable_leaf {
+    uint32_t table_id;
+    const struct unreadable_leaf *next;
+};
+
 /* As physical_scan(), physical_lookup(), push_topn() and push_aggregate(). */
 struct status *append_scan(struct planner *p, struct rel *table, int nconds, struct expr **conds,
                            struct order_wish *wish, struct pnode **out) STATUS_MUST_CHECK;

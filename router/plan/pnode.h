@@ -277,6 +277,7 @@ struct plan {
     struct plan_dep *deps;
     struct stats_used *stats; /* that it was made from (stats/stats.h); or NULL */
     int nkey_deps; /* the last of `deps`, which only its foreign keys check or change */
+    const struct unreadable_leaf *unreadable; /* append.h; or NULL */
 };
 
 /* ---- within plan/ ---- */

@@ -3,9 +3,6 @@
 
 #include "schema_txn_impl.h"
 
-/* TableDesc.readable_since of a table that was created as a partition and still is one. */
-#define BORN_AS_PARTITION 1
-
 static bool is_same_column(const Sherd__V1__ColumnDesc *old, const Sherd__V1__ColumnDesc *c)
 {
     return strcmp(old->name, c->name) == 0 && old->type == c->type && old->domain == c->domain &&

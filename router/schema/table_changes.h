@@ -17,6 +17,8 @@
 
 /* TableDesc.detached_at until the transaction that sets it commits. */
 #define DETACHED_AT_COMMIT UINT64_MAX
+/* TableDesc.readable_since of a table that was created as a partition and still is one. */
+#define BORN_AS_PARTITION 1
 
 static inline uint64_t table_form_stamp(const Sherd__V1__TableDesc *t)
 {

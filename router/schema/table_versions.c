@@ -2,6 +2,7 @@
 #include "table_versions.h"
 
 #include "metadata/holds.h"
+#include "metadata/table_ids.h"
 #include "router_internal.h"
 #include "schema/change.h"
 
@@ -23,15 +24,27 @@ struct status *table_versions_read(struct snapshot_history *h, const Sherd__V1__
     for (size_t i = 0; i < h->reply->n_catalog; i++) {
         const Sherd__V1__ArchiveEntry *e = h->reply->catalog[i];
         void *message = NULL;
-        if (e->until > h->snapshot && !e->is_absent && slice_eq(pb_slice(e->key), key)) {
+        if (e->until <= h->snapshot || !slice_eq(pb_slice(e->key), key)) {
+            continue;
+        }
+        if (!e->is_absent) {
             TRY(pb_unpack(&sherd__v1__table_desc__descriptor, h->arena, pb_slice(e->value),
                           &message));
         }
         const Sherd__V1__TableDesc *old = message;
+        out->is_new |= out->n == 0 && (old == NULL || old->version == TABLE_VERSION_UNPUBLISHED);
         if (old != NULL && old->changed_at != 0 && old->changed_at <= t->changed_at) {
             out->v[out->n++] = old;
         }
     }
     out->v[out->n++] = t;
     return NULL;
+}
+
+struct status *table_changed_after_snapshot(const Sherd__V1__TableDesc *t)
+{
+    return status_new(CONFLICT,
+                      "could not serialize access: table \"%s\" was changed after the "
+                      "transaction's snapshot",
+                      t->name);
 }

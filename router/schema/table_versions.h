@@ -20,9 +20,13 @@ struct snapshot_history {
 struct table_versions {
     const Sherd__V1__TableDesc **v;
     size_t n;
+    bool is_new; /* The history shows that the table was created after the snapshot. */
 };
 
 struct status *table_versions_read(struct snapshot_history *h, const Sherd__V1__TableDesc *t,
                                    struct table_versions *out) STATUS_MUST_CHECK;
+
+/* The 40001 for a table that a snapshot cannot read. */
+struct status *table_changed_after_snapshot(const Sherd__V1__TableDesc *t) STATUS_MUST_CHECK;
 
 #endif

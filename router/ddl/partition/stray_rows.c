@@ -44,6 +44,9 @@ static struct status *has_kept_its_place(struct snapshot_history *h, const struc
 {
     *out = true;
     for (; *out && t->id != root; t = partition_parent(c, t)) {
+        if (t->partition_bound->is_default && t->readable_since == BORN_AS_PARTITION) {
+            continue; /* This needs no history. */
+        }
         struct table_versions all;
         TRY(table_versions_read(h, t, &all));
         const Sherd__V1__TableDesc *old = all.v[0];

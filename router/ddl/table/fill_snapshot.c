@@ -1,75 +1,119 @@
 /* See fill_snapshot.h. */
 #include "fill_snapshot.h"
 
+#include "alter.h"
 #include "base/scoped.h"
+#include "base/turn.h"
+#include "catalog/inherit.h"
+#include "catalog/partition.h"
 #include "ddl/partition/stray_rows.h"
 #include "ddl/rows.h"
+#include "plan/append.h"
 #include "plan/pnode.h"
 #include "schema/table_versions.h"
 
-static struct status *changed(const Sherd__V1__TableDesc *t)
+#include <stdlib.h>
+
+#define AT_PRESENT 0
+
+struct fill_check {
+    struct ddl *d;
+    struct plan *plan;
+    struct snapshot_history history;
+};
+
+/* ---- what a table contains at a timestamp ---- */
+
+struct table_summary {
+    bool has_rows;
+    uint64_t keys_hash;
+    bool *has_null;  /* by ordinal */
+    bool *has_value; /* by ordinal: one other than ADD COLUMN gives to older rows */
+};
+
+static bool is_initial_value(const struct row_column *c, const struct datum *value)
 {
-    return status_new(CONFLICT,
-                      "could not serialize access: table \"%s\" was changed after the "
-                      "transaction's snapshot",
-                      t->name);
+    if (!c->has_missing) {
+        return value->is_null;
+    }
+    SCOPED_BUF(initial);
+    SCOPED_BUF(stored);
+    row_encode(&initial, c, 1, &c->missing);
+    row_encode(&stored, c, 1, value);
+    return slice_eq(buf_slice(&initial), buf_slice(&stored));
 }
 
-static bool is_readable(const Sherd__V1__TableDesc *t, uint64_t snapshot)
+static void add_rows(struct table_summary *s, const struct fragment *fr, const struct batch *rows)
 {
-    return t->changed_at <= snapshot ||
-           (t->readable_since != 0 && t->readable_since - 1 <= snapshot);
-}
-
-static bool is_subset(const uint32_t *part, size_t npart, const uint32_t *all, size_t n)
-{
-    size_t found = 0;
-    for (size_t i = 0; i < npart; i++) {
-        for (size_t k = 0; k < n; k++) {
-            found += part[i] == all[k];
+    for (int i = 0; i < rows->nrows; i++) {
+        s->has_rows = true;
+        s->keys_hash += type_hash(TYPE_BYTEA, &rows->cols[fr->ncolumns][i]);
+        for (int c = 0; c < fr->ncolumns; c++) {
+            const struct datum *value = &rows->cols[c][i];
+            s->has_null[c] |= value->is_null;
+            s->has_value[c] = s->has_value[c] || !is_initial_value(&fr->row_columns[c], value);
         }
     }
-    return found == npart;
 }
 
-static type_oid stored_type(const Sherd__V1__ColumnDesc *c)
+/* The transaction's own snapshot keeps the row versions of all later timestamps. */
+static struct status *summarize(struct fill_check *x, const Sherd__V1__TableDesc *t, uint64_t at,
+                                bool with_columns, struct table_summary *out)
 {
-    return c->type == TYPE_VARCHAR ? TYPE_TEXT : c->type;
+    SCOPED_ARENA(a);
+    struct fiber *f = x->d->f;
+    struct txn_options options = {.isolation = TXN_REPEATABLE_READ,
+                                  .read_only = true,
+                                  .snapshot = at,
+                                  .keeps_snapshot = true};
+    struct txn *txn = txn_begin(x->d->router, &options);
+    struct fragment all = rows_fragment(a, t, t->version);
+    all.ncolumns = with_columns ? all.ncolumns : 0;
+    *out =
+        (struct table_summary){.has_null = ARENA_ARRAY(x->history.arena, bool, t->n_columns + 1),
+                               .has_value = ARENA_ARRAY(x->history.arena, bool, t->n_columns + 1)};
+    struct op *scan = txn_scan(a, txn, &all, false);
+    struct batch *rows = NULL;
+    struct status *st = NULL;
+    for (;;) {
+        TRY_GOTO(op_next(f, scan, &rows), out);
+        if (rows == NULL) {
+            break;
+        }
+        add_rows(out, &all, rows);
+        TRY_GOTO(turn_share(f), out);
+    }
+out:
+    op_close(scan);
+    txn_rollback(f, txn);
+    return st;
 }
 
-/* A table whose rows were deleted can get another key or other types without a rewrite. */
-static bool has_same_format(const Sherd__V1__TableDesc *old, const Sherd__V1__TableDesc *t)
+/* ---- what the query reads ---- */
+
+static bool is_child(const Sherd__V1__TableDesc *t)
 {
-    if (t->partition_key != NULL || t->n_indexes == 0) {
-        return true;
-    }
-    const Sherd__V1__IndexDesc *was = old->indexes[0], *is = t->indexes[0];
-    bool is_same = was->index_id == is->index_id && was->n_columns == is->n_columns &&
-                   old->n_columns <= t->n_columns;
-    for (size_t i = 0; i < is->n_columns && is_same; i++) {
-        is_same = was->columns[i]->ordinal == is->columns[i]->ordinal;
-    }
-    for (size_t i = 0; i < old->n_columns && is_same; i++) {
-        is_same = stored_type(old->columns[i]) == stored_type(t->columns[i]);
-    }
-    return is_same;
+    return t->parent_id != 0 || t->n_inherits > 0;
 }
 
-static bool has_same_rows(const Sherd__V1__TableDesc *old, const Sherd__V1__TableDesc *t)
+static bool is_only_read_through_parent(const struct plan *p, const Sherd__V1__TableDesc *t)
 {
-    return has_same_format(old, t) && old->materialized == t->materialized &&
-           is_subset(old->partitions, old->n_partitions, t->partitions, t->n_partitions) &&
-           old->n_heirs == t->n_heirs && is_subset(old->heirs, old->n_heirs, t->heirs, t->n_heirs);
+    for (int i = 0; i < p->q->nvars; i++) {
+        const struct rel *of = p->q->vars[i].table;
+        if (of != NULL && of->table != NULL && of->table->id == t->id) {
+            return false;
+        }
+    }
+    return is_child(t);
 }
 
 /* A child table is also read through its parents, whose columns have the same names. */
-static bool reads_column(const struct plan *p, const Sherd__V1__TableDesc *t, const char *name)
+static bool is_column_read(const struct plan *p, const Sherd__V1__TableDesc *t, const char *name)
 {
-    bool is_child = t->parent_id != 0 || t->n_inherits > 0;
     for (int i = 0; i < p->q->nvars; i++) {
         const struct var *v = &p->q->vars[i];
         const Sherd__V1__TableDesc *of = v->reads > 0 && v->table != NULL ? v->table->table : NULL;
-        if (of != NULL && (of->id == t->id || is_child) && (size_t)v->ordinal < of->n_columns &&
+        if (of != NULL && (of->id == t->id || is_child(t)) && (size_t)v->ordinal < of->n_columns &&
             strcmp(of->columns[v->ordinal]->name, name) == 0) {
             return true;
         }
@@ -77,62 +121,210 @@ static bool reads_column(const struct plan *p, const Sherd__V1__TableDesc *t, co
     return false;
 }
 
-/* Plans rely on NOT NULL. */
-static struct status *check_no_nulls(struct ddl *d, const Sherd__V1__TableDesc *t, size_t ordinal)
+/* A child table fails the statement only if pruning leaves it in. */
+static struct status *refuse(struct fill_check *x, const Sherd__V1__TableDesc *t)
 {
-    SCOPED_ARENA(a);
-    struct fragment all = rows_fragment(a, t, t->version);
-    struct op *scan = txn_scan(a, d->x->txn, &all, false);
-    struct batch *rows = NULL;
-    struct status *st = NULL;
-    do {
-        st = op_next(d->f, scan, &rows);
-        for (int i = 0; st == NULL && rows != NULL && i < rows->nrows; i++) {
-            st = rows->cols[ordinal][i].is_null ? changed(t) : NULL;
-        }
-    } while (st == NULL && rows != NULL);
-    op_close(scan);
-    return st;
+    if (!is_only_read_through_parent(x->plan, t)) {
+        return table_changed_after_snapshot(t);
+    }
+    struct unreadable_leaf *leaf = ARENA_NEW(x->plan->arena, struct unreadable_leaf);
+    *leaf = (struct unreadable_leaf){t->id, x->plan->unreadable};
+    x->plan->unreadable = leaf;
+    return NULL;
 }
 
-static struct status *check_column(struct ddl *d, struct table_versions all, size_t ordinal)
+/* ---- tables and columns that a change has filled ---- */
+
+/* The timestamp of the last change that did more than add to the table. */
+static uint64_t readable_from(const Sherd__V1__TableDesc *t)
 {
-    const Sherd__V1__TableDesc *t = all.v[all.n - 1];
+    return t->readable_since != 0 ? t->readable_since - 1 : t->changed_at;
+}
+
+static struct status *lacks_rows(struct fill_check *x, const Sherd__V1__TableDesc *t, bool *out)
+{
+    struct table_summary seen, filled = {0};
+    TRY(summarize(x, t, x->history.snapshot, false, &seen));
+    if (!seen.has_rows) {
+        TRY(summarize(x, t, readable_from(t), false, &filled));
+    }
+    *out = filled.has_rows;
+    return NULL;
+}
+
+/* The timestamp of the change that may have added and filled the column, or 0 if there is none. */
+static uint64_t filled_at(struct table_versions all, const Sherd__V1__TableDesc *old,
+                          size_t ordinal)
+{
     size_t first = 0;
     while (all.v[first]->n_columns <= ordinal) {
         first++;
     }
-    if (first > 0 && all.v[first]->readable_since == 0) {
-        return changed(t); /* The transaction that added it may have given it values. */
+    if (first == 0) {
+        return old == NULL ? readable_from(all.v[0]) : 0;
     }
-    return t->columns[ordinal]->not_null && !all.v[first]->columns[ordinal]->not_null &&
-                   t->partition_key == NULL
-               ? check_no_nulls(d, t, ordinal)
-               : NULL;
+    return all.v[first]->readable_since == 0 ? all.v[first]->changed_at : 0;
 }
 
-static struct status *check_table(struct ddl *d, const struct plan *p, struct snapshot_history *h,
-                                  const Sherd__V1__TableDesc *t)
+static struct status *lacks_values(struct fill_check *x, struct table_versions all,
+                                   const Sherd__V1__TableDesc *old, bool *out)
 {
-    struct table_versions all;
-    TRY(table_versions_read(h, t, &all));
-    if (!is_readable(all.v[0], h->snapshot) || !has_same_rows(all.v[0], t)) {
-        return changed(t);
+    const Sherd__V1__TableDesc *t = all.v[all.n - 1];
+    struct table_summary seen = {0}, filled = {0};
+    uint64_t summarized_at = 0;
+    for (size_t i = 0; i < t->n_columns && !*out; i++) {
+        const Sherd__V1__ColumnDesc *c = t->columns[i];
+        bool was_required = old != NULL && i < old->n_columns && old->columns[i]->not_null;
+        bool is_newly_required = c->not_null && !was_required; /* Plans rely on NOT NULL. */
+        uint64_t at = filled_at(all, old, i);
+        if ((at == 0 && !is_newly_required) || c->dropped || c->is_virtual ||
+            !is_column_read(x->plan, t, c->name)) {
+            continue;
+        }
+        if (seen.has_null == NULL) {
+            TRY(summarize(x, t, x->history.snapshot, true, &seen));
+        }
+        bool is_blank = at != 0 && seen.has_rows && !seen.has_value[i];
+        if (is_blank && at != summarized_at) {
+            TRY(summarize(x, t, at, true, &filled));
+            summarized_at = at;
+        }
+        *out = (is_blank && filled.has_value[i]) || (is_newly_required && seen.has_null[i]);
     }
-    for (size_t i = 0; i < t->n_columns; i++) {
-        if (!t->columns[i]->dropped && reads_column(p, t, t->columns[i]->name)) {
-            TRY(check_column(d, all, i));
+    return NULL;
+}
+
+/* ---- tables that may have received the rows of a removed child ---- */
+
+static struct status *check_receiver(struct fill_check *x, const Sherd__V1__TableDesc *t,
+                                     uint64_t at, bool only_if_empty)
+{
+    if (t == NULL || table_is_partitioned(t) || schema_is_new(x->d->schema, t->id)) {
+        return NULL;
+    }
+    struct table_summary seen, later;
+    TRY(summarize(x, t, x->history.snapshot, false, &seen));
+    if (only_if_empty && seen.has_rows) {
+        return NULL;
+    }
+    TRY(summarize(x, t, at, false, &later));
+    return later.has_rows && later.keys_hash != seen.keys_hash ? refuse(x, t) : NULL;
+}
+
+/* Without the removed bounds, any heir, default partition or new partition may be a receiver. */
+static struct status *check_any_receiver(struct fill_check *x, const Sherd__V1__TableDesc *t,
+                                         uint64_t at)
+{
+    int n = 0;
+    const Sherd__V1__TableDesc **below = table_and_below(x->d->catalog, x->history.arena, t, &n);
+    for (int i = 0; i < n; i++) {
+        bool has_fixed_bounds = table_is_partitioned(t);
+        for (const Sherd__V1__TableDesc *p = below[i]; has_fixed_bounds && p->id != t->id;
+             p = partition_parent(x->d->catalog, p)) {
+            has_fixed_bounds = !p->partition_bound->is_default;
+        }
+        TRY(check_receiver(x, below[i], at, has_fixed_bounds));
+    }
+    return NULL;
+}
+
+/* `rest` is the parent with only those partitions of the snapshot that it still has. */
+static struct status *check_receivers_of(struct fill_check *x, const Sherd__V1__TableDesc *rest,
+                                         uint32_t removed_id)
+{
+    struct ddl *d = x->d;
+    struct table_versions all;
+    Sherd__V1__TableDesc removed = {.id = removed_id, .changed_at = UINT64_MAX};
+    TRY(table_versions_read(&x->history, &removed, &all));
+    const char *bounds = NULL;
+    if (all.v[0]->parent_id == rest->id) {
+        TRY(bound_condition(&d->x->env, d->a, rest, all.v[0]->partition_bound, &bounds));
+    }
+    for (uint32_t id = 0;;) {
+        bool is_found = false;
+        char *next = NULL;
+        const char *sql = arena_printf(
+            d->a, "SELECT tableoid FROM %s WHERE (%s) AND tableoid > '%u' ORDER BY 1 LIMIT 1",
+            table_ref(d, rest), bounds != NULL ? bounds : "true", id);
+        TRY(query_first_row(d, NULL, sql, &is_found, &next));
+        if (!is_found) {
+            return NULL;
+        }
+        id = (uint32_t)strtoul(next, NULL, 10);
+        TRY(check_receiver(x, catalog_table_by_id(d->catalog, id), AT_PRESENT, false));
+    }
+}
+
+static bool has_id(const uint32_t *ids, size_t n, uint32_t id)
+{
+    for (size_t i = 0; i < n; i++) {
+        if (ids[i] == id) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static struct status *check_removed_children(struct fill_check *x, const Sherd__V1__TableDesc *old,
+                                             const Sherd__V1__TableDesc *t)
+{
+    for (size_t i = 0; i < old->n_heirs; i++) {
+        if (!has_id(t->heirs, t->n_heirs, old->heirs[i])) {
+            return check_any_receiver(x, t, AT_PRESENT);
+        }
+    }
+    Sherd__V1__TableDesc rest = *t;
+    rest.partitions = ARENA_ARRAY(x->history.arena, uint32_t, old->n_partitions + 1);
+    rest.n_partitions = 0;
+    for (size_t i = 0; i < old->n_partitions; i++) {
+        if (has_id(t->partitions, t->n_partitions, old->partitions[i])) {
+            rest.partitions[rest.n_partitions++] = old->partitions[i];
+        }
+    }
+    for (size_t i = 0; i < old->n_partitions; i++) {
+        if (!has_id(rest.partitions, rest.n_partitions, old->partitions[i])) {
+            TRY(check_receivers_of(x, &rest, old->partitions[i]));
         }
     }
     return NULL;
 }
 
-struct status *fill_snapshot_check(struct ddl *d, const struct plan *p)
+/* ---- the tables of a plan ---- */
+
+static struct status *check_table(struct fill_check *x, const Sherd__V1__TableDesc *t)
+{
+    struct table_versions all;
+    TRY(table_versions_read(&x->history, t, &all));
+    if (all.is_new && is_only_read_through_parent(x->plan, t)) {
+        return NULL; /* It is empty in the snapshot. Its parent checks where its rows are from. */
+    }
+    /* The descriptor of the snapshot, unless the table is new or the history has lost it. */
+    const Sherd__V1__TableDesc *old =
+        readable_from(all.v[0]) <= x->history.snapshot ? all.v[0] : NULL;
+    if (old != NULL) {
+        TRY(check_removed_children(x, old, t));
+    } else if (t->n_partitions + t->n_heirs > 0) {
+        TRY(check_any_receiver(x, t, all.is_new ? readable_from(t) : AT_PRESENT));
+    }
+    if (table_is_partitioned(t) || t->n_indexes == 0) {
+        return NULL;
+    }
+    bool lacks_data = t->indexes[0]->usable_from > x->history.snapshot; /* It was rewritten. */
+    if (!lacks_data && (old == NULL || old->materialized != t->materialized)) {
+        TRY(lacks_rows(x, t, &lacks_data));
+    }
+    if (!lacks_data) {
+        TRY(lacks_values(x, all, old, &lacks_data));
+    }
+    return lacks_data ? refuse(x, t) : NULL;
+}
+
+struct status *fill_snapshot_check(struct ddl *d, struct plan *p)
 {
     SCOPED_ARENA(a);
     struct txn *txn = d->x->txn;
-    struct snapshot_history h = {
-        .f = d->f, .router = d->router, .arena = a, .snapshot = txn_start(txn)};
+    struct fill_check x = {
+        d, p, {.f = d->f, .router = d->router, .arena = a, .snapshot = txn_start(txn)}};
     const struct plan_dep *deps = NULL;
     for (int i = 0, n = plan_deps(p, &deps); i < n; i++) {
         const Sherd__V1__TableDesc *t = catalog_table_by_id(d->catalog, deps[i].id);
@@ -140,8 +332,8 @@ struct status *fill_snapshot_check(struct ddl *d, const struct plan *p)
             continue;
         }
         if (has_fixed_snapshot(d) && !schema_owns(d->schema, t->id) &&
-            !is_readable(t, h.snapshot)) {
-            TRY(check_table(d, p, &h, t));
+            readable_from(t) > txn_start(txn)) {
+            TRY(check_table(&x, t));
         }
         if (stray_rows_are_possible(d->router, d->catalog, txn, d->schema, t)) {
             TRY(stray_rows_check(d->f, &d->x->env, txn, d->schema, t));

@@ -1,10 +1,17 @@
-/* Whether the snapshot of CREATE TABLE AS or REFRESH gives the right rows with the present descriptors. */
+/*
+ * At REPEATABLE READ, CREATE TABLE AS and REFRESH read the rows of the snapshot through the present
+ * definitions, as in PostgreSQL. They fail only where a schema change has put data that the snapshot
+ * lacks: in a table or a column that it has filled, or in a partition with the rows of a removed one.
+ *
+ * The rows decide that. The catalog history, if it reaches back to the snapshot, says where to look.
+ */
 #ifndef ROUTER_DDL_TABLE_FILL_SNAPSHOT_H
 #define ROUTER_DDL_TABLE_FILL_SNAPSHOT_H
 
 #include "ddl/ddl.h"
 
-/* Returns 40001 if it does not. At SERIALIZABLE, the commit finds a changed table. */
-struct status *fill_snapshot_check(struct ddl *d, const struct plan *p) STATUS_MUST_CHECK;
+/* Returns 40001, or marks partitions as unreadable in the plan, which must not be shared. At
+ * SERIALIZABLE, the commit finds a changed table. */
+struct status *fill_snapshot_check(struct ddl *d, struct plan *p) STATUS_MUST_CHECK;
 
 #endif

@@ -8,6 +8,7 @@
 #include "plan/key_value.h"
 #include "runs.h"
 #include "schema/change.h"
+#include "schema/table_versions.h"
 #include "sql/array.h"
 #include "sql/operator_impl.h"
 
@@ -346,6 +347,12 @@ struct appender {
 static struct status *open_leaf(struct appender *o)
 {
     const struct pnode *n = o->x->inputs[o->leaf].node;
+    const Sherd__V1__TableDesc *t = o->x->tree->leaves[o->leaf]->table;
+    for (const struct unreadable_leaf *u = o->r->plan->unreadable; u != NULL; u = u->next) {
+        if (u->table_id == t->id) {
+            return table_changed_after_snapshot(t);
+        }
+    }
     struct op *in;
     arena_reset(o->round);
     TRY(o->outer != NULL ? lookup_open(o->r, o->round, n, o->outer, &in)
