@@ -1,7 +1,8 @@
 /*
  * See blocked.h. The key of a statement covers its database and its distinct words, since a client may
  * retry with other values, more rows or a new cursor. Two kinds of statements would all share one key that
- * way: DO is keyed by its body, and COMMIT by the statement before it.
+ * way: DO is keyed by its body, and COMMIT by the statement before it. A change stream is keyed by its
+ * slot, since its consumer reconnects with another position.
  */
 #include "blocked.h"
 
@@ -19,7 +20,7 @@
 #include <strings.h>
 #include <xxhash.h>
 
-enum { KEYED_TOKENS_MAX = 4096, ID_DIGITS = 16 };
+enum { KEYED_TOKENS_MAX = 4096, TOKENS_TO_SLOT = 3, ID_DIGITS = 16 };
 enum { KEY_OF_COMMIT = 1, KEY_OF_CONTROL, KEY_LEAST }; /* The first two stand for no real key. */
 
 static bool begins_with(struct slice sql, const char *word)
@@ -29,7 +30,7 @@ static bool begins_with(struct slice sql, const char *word)
     }
     size_t len = strlen(word);
     return sql.len >= len && strncasecmp((const char *)sql.data, word, len) == 0 &&
-           (sql.len == len || !isalnum(sql.data[len]));
+           (sql.len == len || (!isalnum(sql.data[len]) && sql.data[len] != '_'));
 }
 
 static uint64_t key_of(const struct session *s, struct slice sql)
@@ -37,20 +38,22 @@ static uint64_t key_of(const struct session *s, struct slice sql)
     static const char *const control[] = {"begin", "start",     "rollback",
                                           "abort", "savepoint", "release"};
     struct slice query = redact_query_text(sql);
-    if (begins_with(query, "commit") || begins_with(query, "end")) {
-        return KEY_OF_COMMIT;
-    }
     while (query.len > 0 &&
            (query.data[query.len - 1] == ';' || isspace(query.data[query.len - 1]))) {
         query.len--;
     }
     /* Further statements in the text may crash the parser, so they need a key. */
+    if ((begins_with(query, "commit") || begins_with(query, "end")) &&
+        (s->txn != NULL || memchr(query.data, ';', query.len) == NULL)) {
+        return KEY_OF_COMMIT;
+    }
     for (size_t i = 0; i < sizeof(control) / sizeof(*control); i++) {
         if (begins_with(query, control[i]) && memchr(query.data, ';', query.len) == NULL) {
             return KEY_OF_CONTROL;
         }
     }
-    uint64_t key = redact_vocabulary(query, KEYED_TOKENS_MAX) ^ s->database_id;
+    size_t tokens = begins_with(query, "start_replication") ? TOKENS_TO_SLOT : KEYED_TOKENS_MAX;
+    uint64_t key = redact_vocabulary(query, tokens) ^ s->database_id;
     return key < KEY_LEAST ? KEY_LEAST : key;
 }
 

@@ -10,6 +10,7 @@ import signal
 import sys
 
 import psycopg2
+import psycopg2.extras
 
 from cluster import query
 from limits.test_survival import plant
@@ -251,6 +252,39 @@ def script(c):
     blocks_only(c, sql)
 
 
+def leading_commit(c):
+    sql = "COMMIT; SELECT 'the parser crashes on this text as well'"
+    c.plant(f"session.text=crash:{len(sql)}")
+    blocks_only(c, sql)
+
+
+def stream(c):
+    """A row filter crashes the sender, and the consumer reconnects to another node. Other slots go on."""
+    conn = c.connect(1)
+    query(conn, """CREATE TABLE t (id int PRIMARY KEY); CREATE PUBLICATION plain FOR TABLE t;
+                   CREATE PUBLICATION filtered FOR TABLE t WHERE (reverse(id::text) <> '')""")
+    for name in "plain", "filtered":
+        query(conn, f"SELECT pg_create_logical_replication_slot('{name}', 'pgoutput')")
+    query(conn, "INSERT INTO t VALUES (1)")
+    c.plant(REVERSE)
+
+    def read(n, name, lsn):
+        with contextlib.closing(psycopg2.connect(host="127.0.0.1", port=c[n].ports["sql"], user="sherd", dbname=c.database,
+                                                 connection_factory=psycopg2.extras.LogicalReplicationConnection)) as consumer:
+            cursor = consumer.cursor()
+            try:
+                cursor.start_replication(name, start_lsn=lsn, options={"proto_version": "1", "publication_names": name})
+                await_that(lambda: (m := cursor.read_message()) and m.payload[:1] == b"I", "the row arrives", PATIENCE_S)
+            except psycopg2.Error as e:
+                return str(e)
+        return None
+    read(1, "filtered", "0/0")
+    expect_text(str(read(2, "filtered", "A/B")), "is blocked")
+    expect(read(2, "plain", "0/0") is None, "another slot fails")
+    c.has_lost(1)
+    c.shows("START_REPLICATION")
+
+
 def index(c):
     """The router that adopts the job removes the index."""
     c.table(3)
@@ -410,8 +444,8 @@ def certificates(plain):
 def main():
     resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
     short = [parallel_function, shard, prepared_function, parallel_read]
-    every = [*short, parallel_write, all_nodes, router, commit, argument, script, index, no_majority,
-             write, forwarded, job, renamed_owner, row_ttl, subscription, killed, certificates]
+    every = [*short, parallel_write, all_nodes, router, commit, argument, script, leading_commit, index, no_majority,
+             write, forwarded, job, renamed_owner, row_ttl, subscription, killed, stream, certificates]
     chosen = [x for x in every if x.__name__ in sys.argv] or (every if "--long" in sys.argv else short)
     with contextlib.ExitStack() as stack:
         c = Planted(stack, 3)
