@@ -5,6 +5,7 @@
 
 #include "base/log.h"
 #include "base/loops.h"
+#include "replication/witness.h"
 
 #include <inttypes.h>
 #include <pthread.h>
@@ -14,6 +15,7 @@
 #define HEARD_SIZE 24u
 #define VERDICT_SIZE 24u
 #define WRITES_PER_MS UINT64_C(100000) /* more than any disk syncs */
+#define MOVE_SKIPS (UINT64_C(1) << 24) /* more than a node writes while it is cut off */
 
 struct heard {
     uint64_t node_id, incarnation, writes;
@@ -236,17 +238,21 @@ void disks_seal(struct group_host *h, uint64_t to_node, struct buf *envelope)
     }
 }
 
-static void refuse_self(struct group_host *h, uint64_t witness, uint64_t heard)
+static struct status *mark_stale(struct store *log, uint64_t witness, uint64_t heard, uint64_t here)
 {
-    struct disks *d = h->disks;
-    const struct group_host_options *o = &h->opt;
     struct status *st =
-        log_write_disk(o->log, LOG_DISK_VERDICT, (uint64_t[]){witness, heard, d->began}, 3, true);
+        log_write_disk(log, LOG_DISK_VERDICT, (uint64_t[]){witness, heard, here}, 3, true);
     if (st != NULL) {
         LOGE("raft", "could not mark this data directory as stale: %s", st->message);
         status_free(st);
     }
-    st = older_copy(witness, heard, d->began);
+    return older_copy(witness, heard, here);
+}
+
+static void refuse_self(struct group_host *h, uint64_t witness, uint64_t heard)
+{
+    const struct group_host_options *o = &h->opt;
+    struct status *st = mark_stale(o->log, witness, heard, h->disks->began);
     if (o->on_old_disk != NULL) {
         o->on_old_disk(o->ctx, st);
     } else {
@@ -254,7 +260,7 @@ static void refuse_self(struct group_host *h, uint64_t witness, uint64_t heard)
     }
 }
 
-/* False: invariant 3. An envelope that is late by two restarts looks the same, and may be lost. */
+/* False: invariant 3. An envelope that is late by a restart looks the same, and may be lost. */
 static bool hear(struct disks *d, struct heard *x, uint64_t incarnation, const struct wire_note *n)
 {
     if (incarnation != x->incarnation && n->began < x->writes) {
@@ -267,7 +273,7 @@ static bool hear(struct disks *d, struct heard *x, uint64_t incarnation, const s
                  ", but %" PRIu64 " was seen before",
                  x->node_id, n->began, x->writes);
         }
-        return incarnation == x->former;
+        return false;
     }
     if (incarnation != x->incarnation) {
         x->former = x->incarnation;
@@ -332,4 +338,38 @@ bool disks_hold(struct disks *d, const struct group *g)
     }
     pthread_mutex_unlock(&d->mutex);
     return is_missed;
+}
+
+/* ---- nodes at a new address ---- */
+
+struct seen_writes group_host_seen_writes(struct group_host *h, uint64_t node_id)
+{
+    pthread_mutex_lock(&h->disks->mutex);
+    struct heard x = *heard_of(h->disks, node_id);
+    pthread_mutex_unlock(&h->disks->mutex);
+    return (struct seen_writes){x.incarnation, x.writes};
+}
+
+struct status *group_check_writes(struct store *log, struct group_host *h, uint64_t witness,
+                                  struct seen_writes seen)
+{
+    uint64_t began;
+    if (h == NULL) {
+        struct disks *d = NULL;
+        TRY(disks_load(log, &d));
+        began = d->began;
+        disks_destroy(d);
+    } else if (seen.incarnation == h->incarnation) {
+        return NULL;
+    } else {
+        began = h->disks->began;
+    }
+    return seen.writes > began ? mark_stale(log, witness, seen.writes, began) : NULL;
+}
+
+void group_host_outdate_copies(struct group_host *h)
+{
+    for (unsigned i = 0; i < LOOPS_MAX; i++) {
+        h->disks->stamps[i].stamp.skip = MOVE_SKIPS;
+    }
 }

@@ -14,6 +14,8 @@
  *  3 A process that began below what was heard is not listened to, and changes nothing that is known.
  *  4 After a start a group is deaf until the nodes of all its replicas have spoken, or a short time
  *    has passed: one that knows nothing must not get a vote while one that knows better is up.
+ *  5 A node that has registered a new address skips many numbers. The directory at its old address
+ *    stays below them, although its process may have been cut off and still be writing.
  *
  * Records, of group 0 and kind DISK, which the first release passes over:
  *

@@ -16,6 +16,8 @@
 #include "base/mem.h"
 #include "base/metrics.h"
 
+#include <stdatomic.h>
+
 struct log_store {
     struct loop *loop;
     struct store *store;
@@ -216,10 +218,10 @@ static void put_leftover(struct log_store *ls, uint64_t group, unsigned home, st
     log_record_put(&ls->scratch, ls->batch);
 }
 
-static void put_stamp(struct log_store *ls)
+static void put_stamp(struct log_store *ls, uint64_t number)
 {
     log_record_start(&ls->scratch, 0, LOG_REC_DISK, log_disk_writes(ls->stamp->home));
-    buf_put_u64(&ls->scratch, ls->writes + 1);
+    buf_put_u64(&ls->scratch, number);
     log_record_put(&ls->scratch, ls->batch);
     if (ls->news.len > 0) {
         log_record_start(&ls->scratch, 0, LOG_REC_DISK, LOG_DISK_HEARD);
@@ -234,11 +236,13 @@ static struct status *batch_write(struct log_store *ls)
     if (store_batch_count(ls->batch) == 0) {
         return NULL;
     }
+    uint64_t number = ls->writes + 1;
     if (ls->stamp != NULL) {
-        put_stamp(ls);
+        number += atomic_exchange(&ls->stamp->skip, 0);
+        put_stamp(ls, number);
     }
     struct status *st = store_write(ls->store, ls->batch, !bug_on(BUG_LOG_SKIP_SYNC));
-    ls->writes += st == NULL;
+    ls->writes = st == NULL ? number : ls->writes;
     store_batch_clear(ls->batch);
     return st;
 }

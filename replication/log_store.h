@@ -120,6 +120,7 @@ struct log_stamp {
     _Atomic uint64_t *node_writes; /* the sum of `writes` over all loops */
     /* Before a batch: may put the fields of a new HEARD record into out. */
     void (*news)(struct log_stamp *stamp, struct buf *out);
+    _Atomic uint64_t skip; /* The next batch skips so many numbers. */
 };
 
 struct log_store *log_store_create(struct loop *l, struct store *s);

@@ -4,7 +4,6 @@
 
 #include "assess.h"
 #include "base/check.h"
-#include "formation.h"
 #include "metadata/by_hand.h"
 #include "metadata/replica_check.h"
 #include "quorum.h"
@@ -86,14 +85,8 @@ static struct status *join(struct fiber *f, struct rpc_context *ctx, const void 
                            void **out_reply, void *handler_ctx)
 {
     struct node *n = handler_ctx;
-    const Sherd__V1__NodeDesc *asked = ((const Sherd__V1__MetaJoinRequest *)request)->node;
-    if (n->meta == NULL) {
-        return starting();
-    }
-    if (asked != NULL && asked->address != NULL) {
-        TRY(formation_refuse_copy(f, n->loop, n->meta, asked->address->node_id, asked->data_id));
-    }
-    return meta_call(f, n->meta, RPC_META_JOIN, request, ctx->arena, out_reply);
+    return n->meta == NULL ? starting()
+                           : meta_call(f, n->meta, RPC_META_JOIN, request, ctx->arena, out_reply);
 }
 
 static Sherd__V1__Empty *empty(struct rpc_context *ctx)

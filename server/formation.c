@@ -6,9 +6,7 @@
 #include "base/order.h"
 #include "base/scoped.h"
 #include "base/version.h"
-#include "metadata/client.h"
 
-#include "grpc/health/v1/health.pb-c.h"
 #include "sherd/v1/node.pb-c.h"
 
 #include <stdio.h>
@@ -23,6 +21,7 @@
 struct served {
     struct identity *id;
     const struct config *config;
+    uint64_t process;
 };
 
 static struct served served;
@@ -37,6 +36,7 @@ static struct status *identity_handler(struct fiber *f, struct rpc_context *ctx,
     sherd__v1__identity_reply__init(r);
     r->node_id = s->id->node_id != 0 ? s->id->node_id : s->config->node_id;
     r->nonce = s->id->nonce;
+    r->process = s->process;
     r->cluster_name = s->config->cluster_name;
     r->cluster_id = s->id->cluster_id;
     r->n_formed = (size_t)s->id->formed_count;
@@ -51,8 +51,10 @@ static struct status *identity_handler(struct fiber *f, struct rpc_context *ctx,
     return NULL;
 }
 
-void formation_serve(struct grpc_front *front, struct identity *id, const struct config *c)
+void formation_serve(struct grpc_front *front, struct identity *id, const struct config *c,
+                     uint64_t process)
 {
+    served.process = process;
     served.id = id;
     served.config = c;
     grpc_front_unary(front, "/sherd.v1.Node/Identity", &sherd__v1__identity_request__descriptor,
@@ -270,53 +272,6 @@ struct status *formation_strangers(struct fiber *f, struct loop *l, const struct
         "Check storage.data_dir and the addresses of cluster.initial.");
 }
 
-/* ---- copies of a running node ---- */
-
-/* A starting process is not ready, so it never takes itself for the running node. */
-static bool is_serving(struct fiber *f, struct loop *l, const Sherd__V1__NodeDesc *n,
-                       struct arena *a)
-{
-    const char *host = n->address->host;
-    uint16_t port = (uint16_t)n->address->grpc_port;
-    Grpc__Health__V1__HealthCheckRequest check = GRPC__HEALTH__V1__HEALTH_CHECK_REQUEST__INIT;
-    Grpc__Health__V1__HealthCheckResponse *health = NULL;
-    struct status *st =
-        grpc_unary_call(f, l, host, port, "/grpc.health.v1.Health/Check", &check.base,
-                        &grpc__health__v1__health_check_response__descriptor, a, (void **)&health);
-    if (status_consume(st) ||
-        health->status != GRPC__HEALTH__V1__HEALTH_CHECK_RESPONSE__SERVING_STATUS__SERVING) {
-        return false;
-    }
-    /* Another node may have taken over the address. */
-    Sherd__V1__IdentityRequest q = SHERD__V1__IDENTITY_REQUEST__INIT;
-    Sherd__V1__IdentityReply *r = NULL;
-    st = grpc_unary_call(f, l, host, port, "/sherd.v1.Node/Identity", &q.base,
-                         &sherd__v1__identity_reply__descriptor, a, (void **)&r);
-    return !status_consume(st) && r->node_id == n->address->node_id && r->nonce == n->data_id;
-}
-
-struct status *formation_refuse_copy(struct fiber *f, struct loop *l, struct meta_client *meta,
-                                     uint64_t node_id, uint64_t nonce)
-{
-    SCOPED_ARENA(a);
-    const Sherd__V1__NodeDesc *n = NULL;
-    if (!meta_get_node(meta, a, node_id, &n) || n == NULL || n->address == NULL ||
-        n->incarnation == 0 || n->data_id != nonce) {
-        return NULL;
-    }
-    /* Half of a joining member's time is left for the join itself. */
-    uint64_t old = fiber_set_deadline(f, loop_clock_ns(l) + ms_to_ns(ASK_TIMEOUT_MS / 2));
-    bool is_copy = is_serving(f, l, n, a);
-    fiber_set_deadline(f, old);
-    if (!is_copy) {
-        return NULL;
-    }
-    return status_new(INVALID,
-                      "node %llu is already running at %s:%u, and this data directory is a copy of "
-                      "its own. To add a node, use an empty directory and an unused node id",
-                      (unsigned long long)node_id, n->address->host, n->address->grpc_port);
-}
-
 /* ---- joining ---- */
 
 static struct status *join_address(const struct config *c, struct config_peer *out, char *host,
@@ -387,9 +342,16 @@ static struct status *ask_to_join(struct fiber *f, struct loop *l, const struct 
     Sherd__V1__MetaJoinRequest q = SHERD__V1__META_JOIN_REQUEST__INIT;
     q.node = &node;
     q.cluster_id = id->cluster_id;
-    TRY(check_name(f, l, c, p, id, a));
     return grpc_unary_call(f, l, p->host, p->grpc_port, "/sherd.v1.Admin/Join", &q.base,
                            &sherd__v1__meta_join_reply__descriptor, a, (void **)out);
+}
+
+struct status *formation_register(struct fiber *f, struct loop *l, const struct config *c,
+                                  const struct config_peer *p, const struct identity *id)
+{
+    SCOPED_ARENA(a);
+    Sherd__V1__MetaJoinReply *r = NULL;
+    return ask_to_join(f, l, c, p, id, a, &r);
 }
 
 /* What the identity file can keep, and a connection can use. */
@@ -430,7 +392,10 @@ struct status *formation_join(struct fiber *f, struct loop *l, const struct conf
         if (id->is_member) {
             old = fiber_set_deadline(f, loop_clock_ns(l) + ms_to_ns(ASK_TIMEOUT_MS));
         }
-        st = ask_to_join(f, l, c, &p, id, a, &r);
+        st = check_name(f, l, c, &p, id, a);
+        if (st == NULL) {
+            st = ask_to_join(f, l, c, &p, id, a, &r);
+        }
         if (id->is_member) {
             fiber_set_deadline(f, old);
         }

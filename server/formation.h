@@ -24,19 +24,18 @@
 #include "sherd/v1/metadata.pb-c.h"
 
 /* Answers Node.Identity with *id (kept current by the caller). Before grpc_front_start(). */
-void formation_serve(struct grpc_front *front, struct identity *id, const struct config *c);
+void formation_serve(struct grpc_front *front, struct identity *id, const struct config *c,
+                     uint64_t process);
 
 /* Fills id->cluster_id, node_id, formed; saves it. Parks until every initial node has answered.
  * INVALID when the directory belongs to another cluster or node, or has lost its data. */
 struct status *formation_form(struct fiber *f, struct loop *l, const struct config *c,
                               struct identity *id) STATUS_MUST_CHECK;
 
-struct meta_client;
-
-/* Call this before a start is registered, because that ends the node's previous process. Returns
- * INVALID if that process still serves. One that is silent or not ready may be superseded. */
-struct status *formation_refuse_copy(struct fiber *f, struct loop *l, struct meta_client *meta,
-                                     uint64_t node_id, uint64_t nonce) STATUS_MUST_CHECK;
+/* Registers a member's address through the peer p. */
+struct status *formation_register(struct fiber *f, struct loop *l, const struct config *c,
+                                  const struct config_peer *p, const struct identity *id)
+    STATUS_MUST_CHECK;
 
 /* For a member that does not find its cluster: INVALID when so many of the listed nodes belong to
  * one other cluster that there is no majority for this one. What does not answer proves nothing. */

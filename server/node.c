@@ -6,6 +6,7 @@
 #include "addresses.h"
 #include "base/low_latency.h"
 #include "console/console.h"
+#include "copies.h"
 #include "crashes/crashes.h"
 #include "formation.h"
 #include "health.h"
@@ -40,6 +41,7 @@
 #include "metadata/lead.h"
 #include "metadata/reports.h"
 #include "replication/homes.h"
+#include "replication/witness.h"
 #include "router/history.h"
 #include "verdict/verdict.h"
 #include "witness.h"
@@ -163,7 +165,7 @@ static bool compare_tzdata(void *ctx, struct slice key, struct slice value, uint
 /* Tells the metadata group that this node has started: address, roles; gets the incarnation. */
 static struct status *enroll(struct fiber *f, struct node *n)
 {
-    TRY(formation_refuse_copy(f, n->loop, n->meta, n->identity.node_id, n->identity.nonce));
+    TRY(copies_check_registration(f, n));
     const struct config *c = n->config;
     struct arena *a = arena_create(0);
     Sherd__V1__MetaJoinRequest q = SHERD__V1__META_JOIN_REQUEST__INIT;
@@ -184,6 +186,9 @@ static struct status *enroll(struct fiber *f, struct node *n)
     struct status *st = meta_call(f, n->meta, RPC_META_JOIN, &q, a, (void **)&r);
     if (st == NULL) {
         n->incarnation = r->incarnation;
+        if (n->has_moved) {
+            group_host_outdate_copies(n->host);
+        }
         meta_scan(n->meta, slice_str("node/"), compare_tzdata, q.node);
         st = meta_refresh(f, n->meta); /* the router needs the node's slot */
     }
@@ -564,7 +569,9 @@ struct status *node_start(struct fiber *f, struct node *n)
               grpc_front_create_secure(n->loop, c->listen, c->grpc_port, c->tls, &n->front)));
     sockets_limit_port(grpc_front_port(n->front));
     TRY(security_start(n));
-    formation_serve(n->front, &n->identity, c);
+    n->process = loop_random(n->loop) | 1;
+    formation_serve(n->front, &n->identity, c, n->process);
+    copies_serve(n);
     crashes_serve(n);
     node_admin_register(n);
     console_serve_admin(n->console);
@@ -576,6 +583,7 @@ struct status *node_start(struct fiber *f, struct node *n)
     if (c->join == NULL || n->identity.is_member) {
         TRY(formation_form(f, n->loop, c, &n->identity));
     }
+    TRY(copies_check_start(f, n));
     if (c->join != NULL) {
         TRY(formation_join(f, n->loop, c, &n->identity));
         start_audit(n);

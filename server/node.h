@@ -76,6 +76,8 @@ struct node {
     bool is_stopping;
     struct crash_keeper *crashes; /* or NULL */
     bool has_failed_reload;       /* The last SIGHUP has left the old configuration in force. */
+    bool has_moved;               /* It was registered at another address before this start. */
+    uint64_t process;             /* A random number that identifies this start; never 0. */
 };
 
 /* Brings all roles up. Errors name the thing and the remedy; what was started stays for

@@ -433,8 +433,9 @@ static struct status *heartbeat_check(struct meta_server *s,
     }
     if (r->incarnation < n->incarnation) {
         return status_sql(DENIED, META_SQLSTATE_OUSTED,
-                          "node %" PRIu64 " has been started again elsewhere, at %s:%u. If that is "
-                          "a copy of this node, stop it and start this one again",
+                          "node %" PRIu64 " has been started again elsewhere, at %s:%u. That process "
+                          "has replaced this one. To use this machine again, let it join as a new "
+                          "node with an empty data directory",
                           r->node_id, n->address->host, n->address->grpc_port);
     }
     if (n->knows_to != 0 && n->knows_to < upgrade_version(&s->fsm.map)) {

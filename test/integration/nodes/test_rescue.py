@@ -278,7 +278,7 @@ def cloned_node(stack):
     c[2].stop()
     clone = c.add(3, {key: c[2].values[key] for key in ("node.id", "node.roles", "cluster.initial", "cluster.join")})
     shutil.copytree(c[2].data, clone.data)
-    for _ in range(5):  # A node that stalls for half a second is superseded, so start over then.
+    for _ in range(5):  # A node that stalls for a second is superseded, so start over then.
         c.start(2)
         c.says("node keep 2", 0, "in service")
         clone.spawn()

@@ -3,6 +3,7 @@
 #include "group_world.h"
 
 #include "cmocka_all.h"
+#include "replication/witness.h"
 #include "simulated/mem_disk.h"
 
 struct world {
@@ -138,6 +139,36 @@ static void a_start_waits_only_for_who_is_down(void **state)
     cluster_stop(&w.c);
 }
 
+static bool admits(struct world *w, uint64_t incarnation, uint64_t began, uint64_t writes)
+{
+    struct wire_reader envelope = {
+        .incarnation = incarnation, .has_note = true, .note = {.began = began, .writes = writes}};
+    return disks_admit(w->c.nodes[1].host, 2, &envelope);
+}
+
+static void a_replaced_process_never_counts_again(void **state)
+{
+    (void)state;
+    struct world w = {0};
+    begin(&w);
+    struct seen_writes old = group_host_seen_writes(w.c.nodes[1].host, 2);
+    assert_true(admits(&w, old.incarnation, 0, old.writes));
+    halt(&w.c.nodes[2], 0);
+    start(&w, 2);
+    group_host_outdate_copies(w.c.nodes[2].host);
+    write_some(&w);
+    halt(&w.c.nodes[3], 0); /* Nodes 1 and 2 must now talk to each other. */
+    write_some(&w);
+    assert_false(admits(&w, old.incarnation, 0, old.writes + 1000));
+    assert_false(admits(&w, 7, old.writes + 1000, old.writes + 1000)); /* It has restarted. */
+    halt(&w.c.nodes[2], 0);
+    start(&w, 2);
+    pass(&w.c, 5000);
+    write_some(&w);
+    assert_int_equal(w.refusals, 0);
+    cluster_stop(&w.c);
+}
+
 /* A node that loses power in the middle of a write cannot free it. */
 const char *__asan_default_options(void);
 __attribute__((visibility("default"))) const char *__asan_default_options(void)
@@ -192,6 +223,7 @@ int main(void)
         cmocka_unit_test(a_slow_witness_is_waited_for),
         cmocka_unit_test(a_late_witness_counts_however_much_was_written),
         cmocka_unit_test(a_start_waits_only_for_who_is_down),
+        cmocka_unit_test(a_replaced_process_never_counts_again),
         cmocka_unit_test(power_cuts_refuse_nobody),
         cmocka_unit_test(a_note_comes_whole_or_not_at_all),
     };

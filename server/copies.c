@@ -1,0 +1,260 @@
+/* See copies.h. */
+#include "copies.h"
+
+#include "base/log.h"
+#include "base/scoped.h"
+#include "formation.h"
+#include "replication/witness.h"
+#include "sherd/v1/node.pb-c.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#define WITNESS_METHOD "/sherd.v1.Node/Witness"
+
+enum { PROBE_MS = 1000, ASK_MS = 1500, REGISTER_MS = 5000, PAUSE_MS = 500 };
+
+/* ---- answering ---- */
+
+/* Returns NULL unless the node has been registered with this data directory. */
+static Sherd__V1__WitnessReply *probe(struct fiber *f, struct node *n, uint64_t node_id,
+                                      uint64_t nonce, struct arena *a)
+{
+    const Sherd__V1__NodeDesc *d = NULL;
+    if (n->meta == NULL || !meta_get_node(n->meta, a, node_id, &d) || d == NULL ||
+        d->address == NULL || d->data_id != nonce || d->state == SHERD__V1__NODE_STATE__NODE_GONE) {
+        return NULL;
+    }
+    Sherd__V1__WitnessReply *r = ARENA_NEW(a, Sherd__V1__WitnessReply);
+    sherd__v1__witness_reply__init(r);
+    r->host = d->address->host;
+    r->grpc_port = d->address->grpc_port;
+
+    Sherd__V1__IdentityRequest q = SHERD__V1__IDENTITY_REQUEST__INIT;
+    Sherd__V1__IdentityReply *there = NULL;
+    uint64_t old = fiber_set_deadline(f, loop_clock_ns(n->loop) + ms_to_ns(PROBE_MS));
+    struct status *st =
+        grpc_unary_call(f, n->loop, r->host, (uint16_t)r->grpc_port, "/sherd.v1.Node/Identity",
+                        &q.base, &sherd__v1__identity_reply__descriptor, a, (void **)&there);
+    fiber_set_deadline(f, old);
+    /* Another node may have taken over the address. */
+    if (!status_consume(st) && there->node_id == node_id && there->nonce == nonce) {
+        r->is_running = true;
+        r->process = there->process;
+    }
+    return r;
+}
+
+static struct status *on_witness(struct fiber *f, struct rpc_context *ctx, const void *request,
+                                 void **out_reply, void *handler_ctx)
+{
+    struct node *n = handler_ctx;
+    const Sherd__V1__WitnessRequest *q = request;
+    bool is_meant = q->cluster_id == n->identity.cluster_id && q->witness_id == n->identity.node_id;
+    Sherd__V1__WitnessReply *r =
+        is_meant && !n->is_stopping ? probe(f, n, q->node_id, q->nonce, ctx->arena) : NULL;
+    if (r == NULL || n->is_stopping) {
+        return status_new(NOT_FOUND, "this node has no record of node %" PRIu64, q->node_id);
+    }
+    struct seen_writes seen = group_host_seen_writes(n->host, q->node_id);
+    r->incarnation = seen.incarnation;
+    r->writes = seen.writes;
+    r->is_witness_up = n->is_up;
+    *out_reply = r;
+    return NULL;
+}
+
+void copies_serve(struct node *n)
+{
+    grpc_front_unary(n->front, WITNESS_METHOD, &sherd__v1__witness_request__descriptor, on_witness,
+                     n);
+}
+
+/* ---- asking ---- */
+
+struct question {
+    struct survey *survey;
+    struct config_peer peer;
+    struct fiber *fiber;            /* while it waits for the reply */
+    Sherd__V1__WitnessReply *reply; /* or NULL */
+};
+
+struct survey {
+    struct node *node;
+    struct arena *arena;
+    struct question questions[2 * CONFIG_PEERS_MAX];
+    int count;
+    bool is_restart; /* A peer has found this process at the registered address. */
+};
+
+static void ask(struct fiber *f, void *arg)
+{
+    struct question *x = arg;
+    struct survey *s = x->survey;
+    const struct node *n = s->node;
+    Sherd__V1__WitnessRequest q = SHERD__V1__WITNESS_REQUEST__INIT;
+    q.cluster_id = n->identity.cluster_id;
+    q.node_id = n->identity.node_id;
+    q.nonce = n->identity.nonce;
+    q.witness_id = x->peer.node_id;
+    fiber_set_deadline(f, loop_clock_ns(n->loop) + ms_to_ns(ASK_MS));
+    x->fiber = f;
+    struct status *st =
+        grpc_unary_call(f, n->loop, x->peer.host, x->peer.grpc_port, WITNESS_METHOD, &q.base,
+                        &sherd__v1__witness_reply__descriptor, s->arena, (void **)&x->reply);
+    x->fiber = NULL;
+    if (status_consume(st) || x->reply->process != n->process) {
+        return;
+    }
+    s->is_restart = true;
+    for (int i = 0; i < s->count; i++) { /* A restart does not wait for silent peers. */
+        if (s->questions[i].fiber != NULL) {
+            fiber_cancel(s->questions[i].fiber);
+        }
+    }
+}
+
+static void add_peer(struct survey *s, struct config_peer peer)
+{
+    for (int i = 0; i < s->count; i++) {
+        const struct config_peer *p = &s->questions[i].peer;
+        if (p->node_id == peer.node_id && p->grpc_port == peer.grpc_port &&
+            strcmp(p->host, peer.host) == 0) {
+            return;
+        }
+    }
+    if (peer.node_id != s->node->identity.node_id) {
+        s->questions[s->count++] = (struct question){.survey = s, .peer = peer};
+    }
+}
+
+static struct survey *ask_peers(struct fiber *f, struct node *n, struct arena *a)
+{
+    struct survey *s = ARENA_NEW(a, struct survey);
+    *s = (struct survey){.node = n, .arena = a};
+    for (int i = 0; i < n->identity.peer_count; i++) {
+        struct identity_peer *p = &n->identity.peers[i];
+        add_peer(s, (struct config_peer){
+                        .node_id = p->node_id, .host = p->host, .grpc_port = p->grpc_port});
+    }
+    for (int i = 0; i < n->config->peer_count; i++) {
+        add_peer(s, n->config->peers[i]);
+    }
+    struct fan fan;
+    fan_init(&fan);
+    for (int i = 0; i < s->count; i++) {
+        fan_spawn(f, &fan, FIBER_STACK_LARGE, ask, &s->questions[i]);
+    }
+    fan_wait(f, &fan);
+    return s;
+}
+
+/* ---- deciding ---- */
+
+static struct status *already_running(const struct node *n, const Sherd__V1__WitnessReply *r)
+{
+    return status_hint(
+        status_new(INVALID,
+                   "node %" PRIu64 " is already running at %s:%u, and \"%s\" is a copy of its data "
+                   "directory",
+                   n->identity.node_id, r->host, r->grpc_port, n->config->data_dir),
+        "To add this machine, give it an empty data directory, an unused node.id and cluster.join. "
+        "To move the node, stop it first, and then copy its directory again.");
+}
+
+static struct status *refuse_copy(const struct survey *s)
+{
+    const struct node *n = s->node;
+    struct status *stale = NULL;
+    for (const struct question *x = s->questions; x < s->questions + s->count; x++) {
+        if (x->reply == NULL || x->reply->process == n->process) {
+            continue;
+        }
+        /* This comes first, so that the copy stays refused after the original has stopped. */
+        if (stale == NULL && n->accept_old_disk == NULL) {
+            struct seen_writes seen = {x->reply->incarnation, x->reply->writes};
+            stale = group_check_writes(n->log, n->host, x->peer.node_id, seen);
+        }
+        if (x->reply->is_running) {
+            status_free(stale);
+            return already_running(n, x->reply);
+        }
+    }
+    return stale == NULL ? NULL : status_wrap(stale, "data directory \"%s\"", n->config->data_dir);
+}
+
+static bool is_elsewhere(const struct node *n, const Sherd__V1__WitnessReply *r)
+{
+    return strcmp(r->host, n->config->host) != 0 || r->grpc_port != n->config->grpc_port;
+}
+
+static bool have_all_answered(const struct survey *s)
+{
+    const struct identity *id = &s->node->identity;
+    for (int i = 0; i < id->peer_count; i++) {
+        bool has_answered = false;
+        for (const struct question *x = s->questions; x < s->questions + s->count; x++) {
+            has_answered |= x->reply != NULL && x->peer.node_id == id->peers[i].node_id;
+        }
+        if (!has_answered) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* The original and the silent peers may be a majority behind a partition. A registration that
+ * commits without this node's vote proves that they are not. Returns false if that is still due. */
+static bool register_move(struct fiber *f, const struct survey *s)
+{
+    struct node *n = s->node;
+    bool is_due = false;
+    for (const struct question *x = s->questions; x < s->questions + s->count; x++) {
+        if (x->reply == NULL || !x->reply->is_witness_up || !is_elsewhere(n, x->reply)) {
+            continue;
+        }
+        n->has_moved = true;
+        if (have_all_answered(s)) {
+            return true;
+        }
+        uint64_t old = fiber_set_deadline(f, loop_clock_ns(n->loop) + ms_to_ns(REGISTER_MS));
+        struct status *st = formation_register(f, n->loop, n->config, &x->peer, &n->identity);
+        fiber_set_deadline(f, old);
+        if (st == NULL) {
+            return true;
+        }
+        LOGW("server",
+             "waiting for a majority of the other nodes to confirm the move from %s:%u (%s). Start "
+             "the nodes that are down, or stop all nodes and correct cluster.initial",
+             x->reply->host, x->reply->grpc_port, st->message);
+        status_free(st);
+        is_due = true;
+    }
+    return !is_due;
+}
+
+struct status *copies_check_start(struct fiber *f, struct node *n)
+{
+    while (n->identity.is_member) {
+        SCOPED_ARENA(a);
+        const struct survey *s = ask_peers(f, n, a);
+        TRY(refuse_copy(s));
+        if (s->is_restart || register_move(f, s)) {
+            break;
+        }
+        TRY(fiber_sleep(f, ms_to_ns(PAUSE_MS)));
+    }
+    return fiber_check(f);
+}
+
+struct status *copies_check_registration(struct fiber *f, struct node *n)
+{
+    SCOPED_ARENA(a);
+    const Sherd__V1__WitnessReply *r = probe(f, n, n->identity.node_id, n->identity.nonce, a);
+    if (r == NULL || r->process == n->process) {
+        return NULL;
+    }
+    n->has_moved |= is_elsewhere(n, r);
+    TRY(refuse_copy(ask_peers(f, n, a)));
+    return r->is_running ? already_running(n, r) : NULL;
+}

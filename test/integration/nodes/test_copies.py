@@ -1,0 +1,156 @@
+"""A copy of a node's data directory is started at another address (docs/operating/nodes.md).
+
+usage: test_copies.py [--long] [CASE...]
+"""
+import contextlib
+import pathlib
+import shutil
+import signal
+import sys
+
+from cluster import query
+from nodes.test_rescue import Nodes
+from server import await_that, expect, expect_text, run_cases
+
+PATIENCE_S = 120
+RUNNING, STALE = "node 3 is already running", "data directory is stale"
+
+
+@contextlib.contextmanager
+def paused(server):
+    server.process.send_signal(signal.SIGSTOP)
+    try:
+        threads = pathlib.Path(f"/proc/{server.process.pid}/task")
+
+        def has_stopped():
+            with contextlib.suppress(OSError):  # A thread may end meanwhile.
+                return all("State:\tT" in (t / "status").read_text() for t in threads.iterdir())
+            return False
+        await_that(has_stopped, "the node pauses", PATIENCE_S)
+        yield
+    finally:
+        server.process.send_signal(signal.SIGCONT)
+
+
+def clone(c, n):
+    """Makes server n a copy of node 3, with ports of its own."""
+    initial = c[3].values["cluster.initial"]
+    copy = c.add(n, {"node.id": 3})
+    for port in "grpc", "raft":
+        initial = initial.replace(str(c[3].ports[port]), str(copy.ports[port]))
+    copy.values["cluster.initial"] = initial
+    shutil.copytree(c[3].data, copy.data, ignore=shutil.ignore_patterns("ballast"))
+
+
+def refusal(server):
+    server.spawn()
+    expect(server.wait_end(PATIENCE_S) == 1, server.text())
+    return server.text()
+
+
+def add_row(c, n):
+    def has_succeeded():
+        return c.sherd("sql -c", f"INSERT INTO t VALUES ({n}) ON CONFLICT DO NOTHING", via=n)[0] == 0
+    await_that(has_succeeded, f"a write through server {n}", PATIENCE_S)
+
+
+def outdated_clone(c):
+    """Node 2 is left down, so node 1 has seen node 3 acknowledge a write that the copy lacks."""
+    with paused(c[3]):
+        clone(c, 4)
+    c[2].stop()
+    add_row(c, 3)
+
+
+def running(c):
+    """The original is drained, so it is alive without being ready."""
+    outdated_clone(c)
+    c.start(2)
+    c.says("node drain 3 --force", 0)
+    expect_text(refusal(c[4]), RUNNING, "an unused node.id")
+    expect(c[1].metric("sherd_disk_refused_total") == 0, "the copy has sent a Raft message")
+    c.says("node keep 3", 0)
+    add_row(c, 3)
+    c.kill(1, 2, 3)
+    expect_text(refusal(c[4]), STALE)
+
+
+def stale_while_cut_off(c):
+    outdated_clone(c)
+    c.start(2)
+    with paused(c[3]):
+        expect_text(refusal(c[4]), STALE)
+    c[2].stop()
+    add_row(c, 1)
+    expect(c[3].is_up(), c[3].text())
+
+
+def current_while_cut_off(c):
+    """The copy has all writes, so it replaces the original for good."""
+    with paused(c[3]):
+        clone(c, 4)
+        c.start(4)
+    expect(c[3].wait_end(PATIENCE_S) == 1, c[3].text())
+    c[2].stop()
+    add_row(c, 4)
+    c.kill(4)
+    expect_text(refusal(c[3]), STALE)
+    c.start(4)
+    add_row(c, 1)
+    expect(len(query(c.connect(4), "TABLE t")) == 2, "a row is lost")
+
+
+def minority(c):
+    """Nodes 2 and 3 could be working behind a partition, so the copy must not form a majority with node 1."""
+    with paused(c[2]), paused(c[3]):
+        clone(c, 4)
+        c[4].spawn()
+        log = pathlib.Path(c[4].dir, "log")
+        await_that(lambda: any("to confirm the move" in x.read_text() for x in log.glob("*.log")), "the copy waits", PATIENCE_S)
+        c.kill(3)
+    add_row(c, 4)
+
+
+def moved(c):
+    """The directory that stays behind is refused."""
+    c[3].stop()
+    clone(c, 4)
+    c.start(4)
+    c[2].stop()
+    add_row(c, 4)
+    await_that(lambda: RUNNING in refusal(c[3]), "the refusal names the running node", PATIENCE_S)
+    add_row(c, 1)
+
+
+def all_moved(c):
+    """Two nodes come back at new addresses, and the third follows later."""
+    c.kill(1, 2, 3)
+    initial = c[1].values["cluster.initial"]
+    for n in 1, 2, 3:
+        shutil.move(c[n].data, c.add(n + 3, {"node.id": n}).data)
+        for port in "grpc", "raft":
+            initial = initial.replace(str(c[n].ports[port]), str(c[n + 3].ports[port]))
+    for n in 4, 5, 6:
+        c[n].values["cluster.initial"] = initial
+    c.start(4, 5)
+    c.start(6)
+    c[4].stop()
+    add_row(c, 6)
+
+
+def run(case):
+    with contextlib.ExitStack() as stack:
+        c = Nodes(stack, 3)
+        query(c.connect(1), "CREATE TABLE t (id int PRIMARY KEY)")
+        c.await_equal()
+        case(c)
+
+
+def main():
+    every = [moved, running, stale_while_cut_off, current_while_cut_off, minority, all_moved]
+    chosen = [x for x in every if x.__name__ in sys.argv] or (every if "--long" in sys.argv else [moved])
+    return run_cases([(x.__name__, lambda x=x: run(x)) for x in chosen])
+
+
+if __name__ == "__main__":
+    sys.exit(main())
