@@ -11,11 +11,14 @@
  */
 #include "known.h"
 
+#include "base/crash/crash.h"
+#include "base/failpoint.h"
 #include "base/log.h"
 #include "base/scoped.h"
 #include "catalog/site.h"
 #include "metadata/bases.h"
 #include "metadata/placement_survey.h"
+#include "router/suspects.h"
 #include "schema/change.h"
 #include "txn/summary.h"
 
@@ -137,6 +140,24 @@ struct status *automatic_has_writer(struct fiber *f, struct router *r, uint32_t 
     return NULL;
 }
 
+/* Every node samples the tables that it uses, so a crash blocks the sampling of that table. */
+static struct status *run_blamed(struct fiber *f, struct stats *s, struct analysis *job)
+{
+    uint32_t table = job->table->id;
+    struct blame blame = {blame_current().statement, ~(uint64_t)table};
+    TRY(blocklist_check(blame));
+    SCOPED_BUF(text);
+    buf_printf(&text, "the automatic ANALYZE of table %u", table);
+    struct suspect *suspect = suspect_create(NULL);
+    suspect_set(suspect, blame.job, "", "", buf_slice(&text));
+    struct blame former = blame_set(blame);
+    failpoint_crash(FP_JOB_RUN, table);
+    struct status *st = analysis_run(f, s, job);
+    (void)blame_set(former);
+    suspect_destroy(suspect);
+    return st;
+}
+
 static struct status *sample(struct fiber *f, struct stats *s, uint32_t table, bool is_for_plan)
 {
     struct catalog *c = catalog_current(s->router->catalog);
@@ -148,7 +169,7 @@ static struct status *sample(struct fiber *f, struct stats *s, uint32_t table, b
     /* An ANALYZE within a transaction is shared only by sampling again, so that is never turned off. */
     bool is_owed = !is_for_plan && known_get(s, table)->writer != 0;
     bool is_wanted = job.table != NULL && (is_owed || stats_are_automatic(s->router, job.table));
-    struct status *st = is_wanted ? analysis_run(f, s, &job) : NULL;
+    struct status *st = is_wanted ? run_blamed(f, s, &job) : NULL;
     catalog_unref(c);
     return st;
 }
@@ -297,7 +318,7 @@ static struct status *sample_privately(struct fiber *f, struct stats *s, struct 
     struct analysis job = {
         .catalog = c, .table = catalog_table_by_id(c, k->table), .target = TARGET, .is_private = true};
     k->own_values = VALUES_SETTLED;
-    return job.table != NULL && site_is_writable(s->router) ? analysis_run(f, s, &job) : NULL;
+    return job.table != NULL && site_is_writable(s->router) ? run_blamed(f, s, &job) : NULL;
 }
 
 static struct status *step(struct fiber *f, struct stats *s)

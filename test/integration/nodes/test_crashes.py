@@ -285,6 +285,22 @@ def stream(c):
     c.shows("START_REPLICATION")
 
 
+def statistics(c):
+    """No statement is running when a node samples the table that it has filled."""
+    (table,), = query(c.connect(1), "CREATE TABLE t (id int); SELECT 't'::regclass::oid")
+    c.plant(f"job.run=crash:{table}")
+    fill = "INSERT INTO t SELECT generate_series(1, 3000)"
+    with contextlib.suppress(psycopg2.OperationalError):  # The crash may overtake the reply.
+        query(c.connect(1), fill)
+    c.has_lost(1)
+    c.shows(f"the automatic ANALYZE of table {table}")
+    query(c.connect(2), fill)
+    await_that(lambda: any(f"table {table}: this job is blocked" in x.read_text() for x in pathlib.Path(c[2].dir, "log").glob("*.log")),
+               "node 2 skips the table", PATIENCE_S)
+    query(c.connect(2), "SELECT count(*) FROM t JOIN t u USING (id)")
+    c.has_lost(1)
+
+
 def index(c):
     """The router that adopts the job removes the index."""
     c.table(3)
@@ -445,7 +461,7 @@ def main():
     resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
     short = [parallel_function, shard, prepared_function, parallel_read]
     every = [*short, parallel_write, all_nodes, router, commit, argument, script, leading_commit, index, no_majority,
-             write, forwarded, job, renamed_owner, row_ttl, subscription, killed, stream, certificates]
+             write, forwarded, job, renamed_owner, row_ttl, subscription, killed, stream, statistics, certificates]
     chosen = [x for x in every if x.__name__ in sys.argv] or (every if "--long" in sys.argv else short)
     with contextlib.ExitStack() as stack:
         c = Planted(stack, 3)
