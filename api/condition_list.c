@@ -350,6 +350,13 @@ const struct condition conditions[CONDITION_COUNT] = {
         .remedy = "No archive has come from the other site. Run CREATE ARCHIVE.",
         .page = "operating/standby.md#what-runs-on-which-site",
         .delay = "1h"},
+    [CONDITION_STANDBY_LACKS_KEY] = {
+        .name = "StandbyLacksBackupKey", .severity = SEVERITY(WARNING), .source = CONDITION_OF_NODE,
+        .counted = "nodes of a standby that lack a backup key of the primary",
+        .remedy = "Give the node the keys of the primary's backup.key_file. Otherwise it cannot read or continue the archives "
+                  "after a promotion.",
+        .page = "operating/equal-keys.md#the-keys-of-backups",
+        .delay = "30m"},
 
     /* ---- Configuration ---- */
     [CONDITION_KEYS_DIFFER] = {

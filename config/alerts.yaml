@@ -295,6 +295,12 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Promoted sites without an archive: {{ $value }}. No archive has come from the other site. Run CREATE ARCHIVE. See docs/operating/standby.md#what-runs-on-which-site."
+      - alert: SherdStandbyLacksBackupKey
+        expr: max without (name) (sherd_condition{name="StandbyLacksBackupKey"}) > 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "Nodes of a standby that lack a backup key of the primary: {{ $labels.instance }}. Give the node the keys of the primary's backup.key_file. Otherwise it cannot read or continue the archives after a promotion. See docs/operating/equal-keys.md#the-keys-of-backups."
       - alert: SherdKeysDiffer
         expr: max by (job, key) (sherd_condition{name="KeysDiffer"}) > 0
         for: 30m

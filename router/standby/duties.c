@@ -2,7 +2,9 @@
 #include "duties.h"
 
 #include "archive/jobs.h"
+#include "base/disk/secrets.h"
 #include "base/log.h"
+#include "base/turn.h"
 #include "metadata/slots.h"
 
 /* Clears what refers to this site's jobs, hold and rescues. Without `last`, the next backup is a full one. */
@@ -38,6 +40,33 @@ Sherd__V1__PrimaryDuties *duties_own(struct router *r, struct arena *a)
         own->slots[own->n_slots++] = ((Sherd__V1__SlotDesc *)slots.v[i])->name;
     }
     return own;
+}
+
+struct key_listing {
+    const char *path;
+    Sherd__V1__PrimaryDuties *duties;
+};
+
+/* A file that cannot be read is a health condition of this node, and must not stop the standby. */
+static void list_keys(void *arg)
+{
+    const struct key_listing *x = arg;
+    struct secret_keys keys;
+    if (!status_consume(secret_keys_read(x->path, &keys))) {
+        for (int i = 0; i < keys.n; i++) {
+            x->duties->backup_key_ids[x->duties->n_backup_key_ids++] = keys.v[i].id;
+        }
+    }
+    explicit_bzero(&keys, sizeof(keys));
+}
+
+void duties_add_keys(struct fiber *f, struct router *r, struct arena *a,
+                     Sherd__V1__PrimaryDuties *duties)
+{
+    if (duties->n_archives > 0 && r->config->backup.key_file != NULL) {
+        duties->backup_key_ids = ARENA_ARRAY(a, uint64_t, SECRET_KEYS_MAX);
+        turn_on_thread(f, list_keys, &(struct key_listing){r->config->backup.key_file, duties});
+    }
 }
 
 const char *duties_slot_names(struct arena *a, const Sherd__V1__PrimaryDuties *duties)

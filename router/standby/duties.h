@@ -15,6 +15,9 @@
 
 /* Those that this site has now. */
 Sherd__V1__PrimaryDuties *duties_own(struct router *r, struct arena *a);
+/* Adds the ids of the keys that the archives may need, so that the standby can report those that it lacks. */
+void duties_add_keys(struct fiber *f, struct router *r, struct arena *a,
+                     Sherd__V1__PrimaryDuties *duties);
 /* The names of the slots with commas between them, or "". */
 const char *duties_slot_names(struct arena *a, const Sherd__V1__PrimaryDuties *duties);
 /* Keeps them for a promotion. A primary of an earlier release sends NULL. */

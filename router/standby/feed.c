@@ -294,6 +294,7 @@ static struct status *poll(struct ddl *d, struct arena *a, const Sherd__V1__Stan
         shard_map_scan(meta, slice_str(""), slice_str(""), add_border, &x);
     }
     x.reply->duties = duties_own(d->router, a);
+    duties_add_keys(d->f, d->router, a, x.reply->duties);
     reply->polled = x.reply;
     return NULL;
 }

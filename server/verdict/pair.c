@@ -2,7 +2,9 @@
 #include "verdict_internal.h"
 
 #include "api/archive.h"
+#include "api/pb.h"
 #include "base/metrics_transient.h"
+#include "metadata/key_kinds.h"
 #include "metadata/site_status.h"
 
 #include <inttypes.h>
@@ -97,6 +99,38 @@ void pair_judge(struct node *n, Sherd__V1__MetaStatusReply *r, struct diagnosis 
     r->pair->lag_ms = s.lag_ms;
     r->pair->summary = summary_of(l->arena, &s);
     judge(l, &s, r->n_archives);
+}
+
+static bool has_backup_key(const struct shared_keys *k, uint64_t id)
+{
+    for (int i = 0; i < k->backup_key_count; i++) {
+        if (k->backup_key_ids[i] == id) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void pair_judge_keys(const struct shared_keys *k, const struct node *n, struct diagnosis *l)
+{
+    const struct key_info *kind = &key_kinds[KEY_KIND_SITE_DUTIES];
+    struct slice value;
+    void *message = NULL;
+    if (!n->config->role_router || n->meta == NULL ||
+        !meta_get(n->meta, kind->prefix, &value, NULL) ||
+        status_consume(pb_unpack(kind->type, l->arena, value, &message))) {
+        return;
+    }
+    const Sherd__V1__PrimaryDuties *duties = message;
+    for (size_t i = 0; duties->n_archives > 0 && i < duties->n_backup_key_ids; i++) {
+        if (!has_backup_key(k, duties->backup_key_ids[i])) {
+            diagnosis_add(l, CONDITION_STANDBY_LACKS_KEY,
+                          "node %" PRIu64 " lacks key %016" PRIx64
+                          " of the primary's backup.key_file",
+                          n->identity.node_id, duties->backup_key_ids[i]);
+            return;
+        }
+    }
 }
 
 void pair_publish(const Sherd__V1__PairStatus *pair)

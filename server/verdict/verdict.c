@@ -96,6 +96,7 @@ Sherd__V1__NodeHealth *verdict_report(struct node *n, struct arena *a)
     struct diagnosis l = {.arena = a};
     self_check_judge(n->verdict->self_check, n, &l);
     shared_keys_judge(&n->verdict->keys, n, &l);
+    pair_judge_keys(&n->verdict->keys, n, &l);
     const struct buf *missing = &n->verdict->missing_tables;
     if (missing->len > 0) {
         diagnosis_add(&l, CONDITION_AUDIT_TABLE_MISSING,

@@ -45,6 +45,8 @@ void shared_keys_report(const struct shared_keys *k, const struct config *c, str
 
 /* Fills r->pair. It needs r->archives. */
 void pair_judge(struct node *n, Sherd__V1__MetaStatusReply *r, struct diagnosis *l);
+/* On each router of a standby. */
+void pair_judge_keys(const struct shared_keys *k, const struct node *n, struct diagnosis *l);
 /* Sets the metrics of the pair. NULL removes them. */
 void pair_publish(const Sherd__V1__PairStatus *pair);
 

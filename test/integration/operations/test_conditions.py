@@ -32,6 +32,7 @@ from nodes import test_replica_check as replicas
 from nodes.test_regions import RegionalNodes
 from nodes.test_rescue import Nodes, rescue_metadata
 from nodes.test_signals import blocked
+from operations.test_backup_trials import site_with
 from operations.test_console import Api
 from operations.test_security import SHERD, fails, make_certs, reload, revoke, sherd
 from standby import test_standby_roles as sites
@@ -362,6 +363,20 @@ def standby_pair(stack):
     a.standby("rejoin", "--discard")
     at_a.is_green()
     at_b.is_green()
+
+
+@causes("StandbyLacksBackupKey")
+def standby_with_other_key(stack):
+    folder = stack.enter_context(tempfile.TemporaryDirectory(prefix="sherd-test-"))
+    keys = {name: secrets.token_hex(32) for name in "ab"}
+    os.mkdir(f"{folder}/store")
+    a, b = (site_with(stack, f"{folder}/store", {"backup.key_file": write_secret(f"{folder}/{name}", key)}) for name, key in keys.items())
+    a.sql(f"CREATE ARCHIVE a TO 'file://{folder}/store/a'")
+    b.standby("create", a.connection)
+    w = Watch(b.nodes)
+    w.sees("StandbyLacksBackupKey", "node 1 lacks key")
+    os.replace(write_secret(f"{folder}/both", "\n".join(keys.values())), f"{folder}/b")
+    w.sees_no("StandbyLacksBackupKey")
 
 
 @causes("Defect", "ManyErrors", "LoginsRefused", "SlowDisk", "AuditLinesLost")
