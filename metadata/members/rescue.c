@@ -17,6 +17,7 @@
 #include "base/scoped.h"
 #include "journals_impl.h"
 #include "keys.h"
+#include "metadata/tombstones.h"
 #include "past.h"
 #include "replication/repair.h"
 #include "site_feed.h"
@@ -76,7 +77,15 @@ static bool has_keys_of(const Sherd__V1__ShardDesc *d, uint32_t table_id)
 struct rescue_tables rescue_tables_read(const struct omap *map, struct arena *a)
 {
     struct rescue_tables t = {.map = map};
-    t.count = meta_read_all(map, META_PREFIX_TABLE, &sherd__v1__table_desc__descriptor, a, &t.all);
+    size_t stored =
+        meta_read_all(map, META_PREFIX_TABLE, &sherd__v1__table_desc__descriptor, a, &t.all);
+    for (size_t i = 0; i < stored;
+         i++) { /* The tables of a dropped database may not be purged yet. */
+        if (omap_get(map, meta_key_in(a, META_PREFIX_TOMBSTONE, t.all[i]->database_id, 4)) ==
+            NULL) {
+            t.all[t.count++] = t.all[i];
+        }
+    }
     t.branch_count =
         meta_read_all(map, META_PREFIX_BASE, &sherd__v1__branch_desc__descriptor, a, &t.branches);
     return t;
