@@ -24,7 +24,6 @@
 #include "metadata/site.h"
 #include "origin.h"
 #include "past.h"
-#include "purge.h"
 #include "replication/space.h"
 #include "scheduler/quiet.h"
 #include "sequence_reserve.h"
@@ -170,18 +169,6 @@ static struct status *keep_standby_empty(struct meta_batch *b, const Sherd__V1__
     return NULL;
 }
 
-/* Such a change conflicts with the drop, even if the keys that it compares are not purged yet. */
-static bool changes_dropped_database(const struct meta_batch *b, const Sherd__V1__MetaTxnRequest *r)
-{
-    bool is_possible = r->commit != 0 && purge_next(&b->work) != 0;
-    for (size_t i = 0; is_possible && i < r->n_puts; i++) {
-        if (tombstone_covers(&b->work, pb_slice(r->puts[i]->key), pb_slice(r->puts[i]->value))) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static struct status *txn_evaluate(struct meta_op *base, struct meta_batch *b)
 {
     struct txn_op *op = CONTAINER_OF(base, struct txn_op, op);
@@ -200,7 +187,10 @@ static struct status *txn_evaluate(struct meta_op *base, struct meta_batch *b)
         }
     }
     *op->refusal = is_for_primary_only(r) ? need_primary(b) : keep_standby_empty(b, r);
-    if (*op->refusal != NULL || changes_dropped_database(b, r)) {
+    if (*op->refusal == NULL && !recent_ids_allow(&base->server->recent_ids, r, b->visible)) {
+        *op->refusal = status_new(CONFLICT, "the ids of the change must be checked again");
+    }
+    if (*op->refusal != NULL) {
         return NULL;
     }
     if (r->commit != 0) { /* Only schema changes are refused, not the cluster's own work. */
@@ -227,6 +217,7 @@ static struct status *txn_evaluate(struct meta_op *base, struct meta_batch *b)
     for (size_t i = 0; i < r->n_puts; i++) {
         meta_batch_put(b, pb_slice(r->puts[i]->key), pb_slice(r->puts[i]->value));
     }
+    recent_ids_note(&base->server->recent_ids, r, b->visible);
     meta_past_forget(b, r);
     meta_batch_done(b, r->request_id);
     return NULL;

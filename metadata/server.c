@@ -414,6 +414,7 @@ static void server_lead(struct meta_server *s)
     s->leader_since_ns = loop_now_ns(s->loop);
     s->gc_watermark = 0;
     meta_nodes_forget(s);
+    recent_ids_forget(&s->recent_ids, s->fsm.visible);
     meta_oracle_lead(s);
     meta_advisory_lead(s);
     if (s->fsm.visible == 0 && !s->fill_in_flight) {
@@ -578,6 +579,7 @@ static void server_free(struct meta_server *s)
     meta_advisory_free(s);
     omap_deinit(&s->sequence_reserves);
     meta_detector_stop(s);
+    recent_ids_forget(&s->recent_ids, 0);
     quiet_forget(s);
     transfer_forget_all(s);
     site_catalog_end(s);

@@ -19,6 +19,7 @@
 #include "meta_limits.h"
 #include "metadata/client.h"
 #include "metadata/server.h"
+#include "recent_ids.h"
 #include "timestamps/tso.h"
 
 struct meta_server;
@@ -164,6 +165,7 @@ struct meta_server {
     struct meta_watcher {
         uint64_t revision, asked_ns; /* of its last poll */
     } watchers[META_WATCH_CONDS];    /* by node id, modulo the size */
+    struct recent_ids recent_ids;
 };
 
 static inline bool meta_is_ready(const struct meta_server *s)

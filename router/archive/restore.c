@@ -25,6 +25,8 @@
 #include "metadata/bases.h"
 #include "metadata/key_kinds.h"
 #include "metadata/large_catalog.h"
+#include "metadata/table_ids.h"
+#include "schema/references.h"
 #include "schema/logging.h"
 #include "schema/ranges.h"
 #include "schema/schema_job.h"
@@ -317,12 +319,13 @@ static void trim_if_large(struct fiber *f, const struct job_run *run)
 static struct status *publish(struct fiber *f, struct job_run *run, struct restored *out)
 {
     SCOPED_CHANGE(d, f, run->router);
+    uint64_t since = meta_complete_revision(d.router->meta);
     bool is_done = false;
     trim_if_large(f, run);
     TRY(prepare(f, run, &d, out));
     trim_if_large(f, run);
     fiber_mask(f);
-    struct status *st = meta_txn(f, d.router->meta, &d.change.txn, &is_done, &out->revision);
+    struct status *st = references_txn(f, d.router, &d.change, since, &is_done, &out->revision);
     fiber_unmask(f);
     return st != NULL || is_done ? st : status_new(CONFLICT, "the schema was changed by another session");
 }

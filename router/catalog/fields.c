@@ -115,6 +115,29 @@ void fields_clear(ProtobufCMessage *m, unsigned classes)
     walk_all(m, classes, clear_field, NULL);
 }
 
+void fields_clear_weak(ProtobufCMessage *m)
+{
+    const unsigned references = FIELD_REFERENCE | FIELD_TYPE | FIELD_SQL;
+    if (m->descriptor == &sherd__v1__type_desc__descriptor) {
+        const Sherd__V1__TypeDesc *t = (const Sherd__V1__TypeDesc *)m;
+        for (size_t i = 0; i < t->n_fields; i++) {
+            fields_clear(&t->fields[i]->base, t->fields[i]->dropped ? references : 0);
+        }
+    } else if (m->descriptor == &sherd__v1__table_desc__descriptor) {
+        Sherd__V1__TableDesc *t = (Sherd__V1__TableDesc *)m;
+        t->colocate_later_id = 0;
+        t->n_statistics = 0;
+        for (size_t i = 0; i < t->n_columns; i++) {
+            if (t->columns[i]->dropped) {
+                fields_clear(&t->columns[i]->base, references);
+            }
+        }
+        for (size_t i = 0; i < t->n_indexes; i++) {
+            t->indexes[i]->replaces_oid = 0;
+        }
+    }
+}
+
 static bool items_equal(const struct field *x, const struct field *y, size_t i, unsigned classes)
 {
     size_t size = item_size(x->descriptor);
@@ -240,10 +263,20 @@ static struct status *visit_ids(void *ctx, const struct field *field)
     return NULL;
 }
 
-struct status *ids_each(struct arena *a, ProtobufCMessage *m, id_visit fn, void *ctx)
+static struct status *walk_ids(ProtobufCMessage *m, struct id_walk w, bool refuses_unknown)
 {
     unsigned classes = FIELD_OWN_ID | FIELD_REFERENCE | FIELD_TYPE | FIELD_DERIVED_LINK | FIELD_SQL;
-    return walk_message(&(struct walk){classes, visit_ids, &(struct id_walk){a, fn, ctx}, true}, m);
+    return walk_message(&(struct walk){classes, visit_ids, &w, refuses_unknown}, m);
+}
+
+struct status *ids_each(struct arena *a, ProtobufCMessage *m, id_visit fn, void *ctx)
+{
+    return walk_ids(m, (struct id_walk){a, fn, ctx}, true);
+}
+
+struct status *ids_each_known(struct arena *a, ProtobufCMessage *m, id_visit fn, void *ctx)
+{
+    return walk_ids(m, (struct id_walk){a, fn, ctx}, false);
 }
 
 /* ---- roles ---- */

@@ -44,6 +44,8 @@ bool field_is(const struct message_classes *message, const char *name, unsigned 
 
 /* Resets the fields of these classes to their defaults, in nested messages too. */
 void fields_clear(ProtobufCMessage *m, unsigned classes);
+/* Clears the references that are ignored once their target is gone. */
+void fields_clear_weak(ProtobufCMessage *m);
 /* Whether two descriptors of one kind are equal apart from the fields of these classes. */
 bool fields_equal_without(const ProtobufCMessage *x, const ProtobufCMessage *y, unsigned classes);
 
@@ -53,6 +55,9 @@ bool fields_equal_without(const ProtobufCMessage *x, const ProtobufCMessage *y, 
 typedef struct status *(*id_visit)(void *ctx, uint32_t *io_id, bool is_own);
 struct status *ids_each(struct arena *a, ProtobufCMessage *m, id_visit fn,
                         void *ctx) STATUS_MUST_CHECK;
+/* The same, but it skips the fields of later releases. */
+struct status *ids_each_known(struct arena *a, ProtobufCMessage *m, id_visit fn,
+                              void *ctx) STATUS_MUST_CHECK;
 
 /* Calls fn with each role that a descriptor refers to by name. */
 void role_names_each(const ProtobufCMessage *m, void (*fn)(void *ctx, const char *name), void *ctx);

@@ -127,37 +127,13 @@ static void resolve_role(void *ctx, const char *name)
     }
 }
 
-/* Clears the references that are ignored once their target is gone. */
-static void clear_weak_references(ProtobufCMessage *m)
-{
-    const unsigned references = FIELD_REFERENCE | FIELD_TYPE | FIELD_SQL;
-    if (m->descriptor == &sherd__v1__type_desc__descriptor) {
-        const Sherd__V1__TypeDesc *t = (const Sherd__V1__TypeDesc *)m;
-        for (size_t i = 0; i < t->n_fields; i++) {
-            fields_clear(&t->fields[i]->base, t->fields[i]->dropped ? references : 0);
-        }
-    } else if (m->descriptor == &sherd__v1__table_desc__descriptor) {
-        Sherd__V1__TableDesc *t = (Sherd__V1__TableDesc *)m;
-        t->colocate_later_id = 0;
-        t->n_statistics = 0;
-        for (size_t i = 0; i < t->n_columns; i++) {
-            if (t->columns[i]->dropped) {
-                fields_clear(&t->columns[i]->base, references);
-            }
-        }
-        for (size_t i = 0; i < t->n_indexes; i++) {
-            t->indexes[i]->replaces_oid = 0;
-        }
-    }
-}
-
 static struct status *check_references(struct catalog_check *k)
 {
     struct arena *a = k->c->row_arena;
     const ProtobufCMessage *m = k->member->descriptor;
     ProtobufCMessage *copy = NULL;
     TRY(pb_unpack(m->descriptor, a, pb_pack_in(m, a), (void **)&copy));
-    clear_weak_references(copy);
+    fields_clear_weak(copy);
     role_names_each(copy, resolve_role, k);
     return ids_each(a, copy, resolve_id, k);
 }

@@ -15,6 +15,7 @@
 #include "ddl/type/row_type.h"
 #include "extension_guard.h"
 #include "schema/object_ids.h"
+#include "schema/references.h"
 #include "schema/role_uses.h"
 
 #include "analyze/analyze.h"
@@ -34,6 +35,7 @@
 #include "metadata/key_kinds.h"
 #include "metadata/large_catalog.h"
 #include "option_warnings.h"
+#include "sherd/v1/subscription.pb-c.h"
 #include "txn/txn_uses.h"
 
 #include <stdio.h>
@@ -114,6 +116,8 @@ void ddl_put(struct ddl *d, struct slice key, const void *message)
         }
     } else if (d->schema != NULL && key_info_of(key)->cache == KEY_CACHE_DECODED) {
         role_names_each(message, use_role, d);
+    } else if (d->schema != NULL && key_info_of(key)->kind == KEY_KIND_SUBSCRIPTION) {
+        use_role(d, role_name(d->catalog, ((const Sherd__V1__Subscription *)message)->owner));
     }
     ddl_put_bytes(d, key, pb_pack_in(message, d->a));
 }
@@ -178,8 +182,30 @@ void ddl_refresh_catalog(struct ddl *d)
     }
 }
 
+/* A session may outlive its database. The commit would be refused too, but as a conflict. */
+static struct status *check_database_exists(const struct ddl *d)
+{
+    return catalog_database_by_id(d->catalog, d->x->env.database_id) == NULL
+               ? status_sql(NOT_FOUND, "3D000", "the database of this session has been dropped")
+               : NULL;
+}
+
+static bool adds_to_own_database(const struct ddl *d)
+{
+    for (size_t i = 0; d->x != NULL && d->x->env.session != NULL && i < d->change.txn.n_puts; i++) {
+        const Sherd__V1__MetaPut *put = d->change.txn.puts[i];
+        if (key_ids_of(pb_slice(put->key), pb_slice(put->value)).database == d->x->env.database_id) {
+            return d->x->env.database_id != 0;
+        }
+    }
+    return false;
+}
+
 struct status *ddl_apply(struct ddl *d)
 {
+    if (adds_to_own_database(d)) {
+        TRY(check_database_exists(d));
+    }
     members_record(d); /* First, because default privileges are not those of a script. */
     acl_follow(d);
     TRY(ddl_events_note_change(d));
@@ -208,7 +234,7 @@ struct status *ddl_commit(struct ddl *d)
 {
     TRY(ddl_events_note_change(d));
     struct status *st = permit_again(d);
-    st = st != NULL ? st : meta_commit(d->f, d->router->meta, &d->change.txn, NULL);
+    st = st != NULL ? st : references_commit(d->f, d->router, &d->change, d->catalog, d->schema);
     ddl_change_init(d);
     TRY(st);
     ddl_refresh_catalog(d);
@@ -671,19 +697,12 @@ struct status *ddl_run_text(struct ddl *d, const char *sql)
     return st;
 }
 
-/* A session may outlive its database. These statements need no existing schema, and nothing would ever
- * remove what they store. */
-static struct status *check_database_exists(const struct ddl *d, const PgQuery__Node *n)
+/* These statements need no existing schema, and must not begin their work without a database. */
+static bool needs_database(const PgQuery__Node *n)
 {
-    bool needs_database = n->node_case == PG_QUERY__NODE__NODE_CREATE_SCHEMA_STMT ||
-                          n->node_case == PG_QUERY__NODE__NODE_CREATE_EXTENSION_STMT ||
-                          n->node_case == PG_QUERY__NODE__NODE_CREATE_CAST_STMT ||
-                          n->node_case == PG_QUERY__NODE__NODE_CREATE_PUBLICATION_STMT ||
-                          n->node_case == PG_QUERY__NODE__NODE_CREATE_SUBSCRIPTION_STMT ||
-                          n->node_case == PG_QUERY__NODE__NODE_ALTER_DEFAULT_PRIVILEGES_STMT;
-    return needs_database && catalog_database_by_id(d->catalog, d->x->env.database_id) == NULL
-               ? status_sql(NOT_FOUND, "3D000", "the database of this session has been dropped")
-               : NULL;
+    return n->node_case == PG_QUERY__NODE__NODE_CREATE_EXTENSION_STMT ||
+           n->node_case == PG_QUERY__NODE__NODE_CREATE_PUBLICATION_STMT ||
+           n->node_case == PG_QUERY__NODE__NODE_CREATE_SUBSCRIPTION_STMT;
 }
 
 /* Only CREATE is checked, so that a full node can still be altered and emptied. */
@@ -709,7 +728,9 @@ static struct status *run_with_events(struct ddl *d, bool is_first, int *io_mark
         TRY(tree_copy(d->a, &copy));
         n = (const PgQuery__Node *)copy;
     }
-    TRY(check_database_exists(d, n));
+    if (needs_database(n)) {
+        TRY(check_database_exists(d));
+    }
     if (is_first) {
         TRY(warn_of_full_catalog(d, n));
         struct status *st = ddl_events_start(d, n);

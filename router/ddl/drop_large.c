@@ -11,7 +11,6 @@
 #include "metadata/tombstones.h"
 #include "metadata/uncataloged.h"
 #include "schema/schema_log.h"
-#include "type/type.h"
 
 static bool count_descriptor(void *ctx, struct slice key, const void *descriptor)
 {
@@ -74,7 +73,6 @@ static struct status *lock_contents(struct ddl *d, uint32_t database_id)
         locked = x.count;
         TRY(meta_refresh(d->f, d->router->meta));
         ddl_refresh_catalog(d);
-        type_forget_uses(d, database_id); /* A later CREATE SCHEMA makes the commit conflict. */
     }
 }
 

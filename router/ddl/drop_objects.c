@@ -556,6 +556,5 @@ struct status *drop_database_contents(struct ddl *d, uint32_t database)
         ddl_refresh_catalog(d);
         TRY(drop_known_contents(d, database, &has_any));
     } while (has_any);
-    type_forget_uses(d, database); /* A later CREATE SCHEMA makes the commit conflict. */
     return NULL;
 }

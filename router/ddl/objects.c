@@ -117,7 +117,6 @@ struct status *ddl_create_schema(struct ddl *d, const PgQuery__CreateSchemaStmt 
     uint32_t id;
     TRY(ddl_allocate(d, 1, &id));
     schema_put(d, id, db, name, owner);
-    object_note_use(d, key_id4(d, "db/", db), db); /* DROP DATABASE must not miss the schema. */
     TRY(ddl_apply(d));
     struct slice user = d->x->env.user;
     d->x->env.user = slice_str(owner); /* of its elements too */

@@ -1,6 +1,7 @@
 /* See role_uses.h. */
 #include "role_uses.h"
 
+#include "references.h"
 #include "schema_log.h"
 #include "schema_txn_impl.h"
 
@@ -64,7 +65,8 @@ struct status *role_uses_commit(struct fiber *f, struct schema_txn *s, const str
         if (!add_to_change(s, &all, &newest) || newest == refused) {
             break;
         }
-        TRY(meta_txn(f, s->router->meta, &all.txn, out_is_done, &s->decided_revision));
+        TRY(references_txn(f, s->router, &all, s->first_revision, out_is_done,
+                           &s->decided_revision));
     }
     return NULL;
 }

@@ -82,6 +82,7 @@ struct schema_txn *schema_begin(struct router *r, struct txn *t, uint64_t lock_t
     s->arena = arena_create(0);
     s->lock_timeout_ms = lock_timeout_ms;
     s->what = "";
+    s->first_revision = meta_complete_revision(r->meta);
     s->has_modes = version_has(meta_version(r->meta), FEATURE_LOCK_MODES);
     return s;
 }

@@ -13,6 +13,7 @@
 #include "metadata/jobs.h"
 #include "router/migration.h"
 #include "schema/logging.h"
+#include "schema/references.h"
 #include "session/identity.h"
 #include "session/peers.h"
 
@@ -291,7 +292,7 @@ static void take_record(struct slot *slot, slot_desc *d)
 /* No cancellation interrupts it. The keeper gives back only a claim that it finds in the cache. */
 static struct status *commit_claim(struct fiber *f, const struct slot *slot, struct change *c)
 {
-    return meta_commit(f, slot->router->meta, &c->txn, NULL);
+    return references_commit(f, slot->router, c, NULL, NULL);
 }
 
 static struct slot *find_held(struct session *s, const char *name)
@@ -449,6 +450,9 @@ static struct status *try_store_new(struct fiber *f, struct slot *slot,
     d.name = arena_strdup(a, o->name);
     d.plugin = arena_strdup(a, o->plugin);
     d.database_id = session_database_id(slot->session);
+    if (!meta_get(r->meta, meta_key_in(a, "db/", d.database_id, sizeof(uint32_t)), NULL, NULL)) {
+        return status_sql(NOT_FOUND, "3D000", "the database of this session has been dropped");
+    }
     d.confirmed = slot->token;
     d.is_temporary = o->is_temporary;
     d.has_failover = o->has_failover;

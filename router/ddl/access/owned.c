@@ -44,9 +44,12 @@ struct search {
 static const struct owned_kind {
     enum key_kind key;
     uint32_t kind;
-} drop_order[] = {{KEY_KIND_TABLE, ACL_TABLE},          {KEY_KIND_SEQUENCE, ACL_SEQUENCE},
-                  {KEY_KIND_TYPE, ACL_TYPE},            {KEY_KIND_ROUTINE, ACL_FUNCTION},
-                  {KEY_KIND_EXTENSION, KIND_EXTENSION}, {KEY_KIND_SCHEMA, ACL_SCHEMA},
+} drop_order[] = {{KEY_KIND_TABLE, ACL_TABLE},
+                  {KEY_KIND_SEQUENCE, ACL_SEQUENCE},
+                  {KEY_KIND_TYPE, ACL_TYPE},
+                  {KEY_KIND_ROUTINE, ACL_FUNCTION},
+                  {KEY_KIND_EXTENSION, KIND_EXTENSION},
+                  {KEY_KIND_SCHEMA, ACL_SCHEMA},
                   {KEY_KIND_DATABASE, ACL_DATABASE}};
 
 /* NULL if such a descriptor has no owner. */
@@ -91,7 +94,8 @@ static bool see_descriptor(void *ctx, struct slice key, const void *descriptor)
         .database = id_field(m, "database_id"),
         .schema = info->schema.in == KEY_ID_FIELD ? id_field(m, "schema_id") : 0,
         .descriptor = m,
-        .owner_at = protobuf_c_message_descriptor_get_field_by_name(m->descriptor, "owner")->offset};
+        .owner_at =
+            protobuf_c_message_descriptor_get_field_by_name(m->descriptor, "owner")->offset};
     memcpy(&owner, (const char *)m + o.owner_at, sizeof(owner));
     if ((s->role == NULL || strcmp(owner, s->role) == 0) &&
         (s->database == 0 || o.database == 0 || o.database == s->database)) {
@@ -199,7 +203,8 @@ static void reason(struct reasons *r, const char *what, const struct acl_object 
     const Sherd__V1__DatabaseDesc *db = catalog_database_by_id(r->d->catalog, o->id.database);
     const Sherd__V1__RoutineDesc *routine =
         o->id.kind == ACL_FUNCTION ? catalog_routine_by_id(r->d->catalog, o->id.object) : NULL;
-    if (r->text.len < DETAIL_BYTES_MAX) {
+    /* Up to release 0.10, a race with DROP DATABASE could leave keys that no statement can reach. */
+    if (r->text.len < DETAIL_BYTES_MAX && (db != NULL || o->id.database == 0)) {
         buf_printf(&r->text, "%s%s %s", r->text.len > 0 ? "\n" : "", what,
                    routine != NULL ? routine_description(&r->d->x->env, r->d->a, routine)
                                    : arena_printf(r->d->a, "%s %s", o->noun, o->name));
@@ -242,7 +247,8 @@ static bool see_publications(void *ctx, const Sherd__V1__DatabaseDesc *db)
         const Sherd__V1__PublicationDesc *p = db->publications[i];
         if (role_of_owner(r->d->catalog, p->owner) == r->role) {
             reason(r, "owner of",
-                   &(struct acl_object){.id.database = db->id, .noun = "publication", .name = p->name});
+                   &(struct acl_object){
+                       .id.database = db->id, .noun = "publication", .name = p->name});
         }
     }
     return true;
@@ -281,6 +287,21 @@ static struct status *see_subscriptions(struct reasons *r)
     return NULL;
 }
 
+/* Up to release 0.10, a race with a drop could leave the privileges of a schema or a column. */
+static bool is_orphan(const struct catalog *c, const Sherd__V1__AccessDesc *x)
+{
+    if (x->kind != ACL_COLUMN) {
+        return x->sub_id >= OID_FIRST_OF_USERS && catalog_schema_by_id(c, x->sub_id) == NULL;
+    }
+    const Sherd__V1__TableDesc *t = catalog_table_by_id(c, x->object_id);
+    for (size_t i = 0; t != NULL && i < t->n_columns; i++) {
+        if (t->columns[i]->attnum == x->sub_id && column_is_visible(t, t->columns[i])) {
+            return false;
+        }
+    }
+    return t != NULL;
+}
+
 struct status *owned_refuse_drop(struct ddl *d, const Sherd__V1__RoleDesc *r)
 {
     struct reasons why = {.d = d, .role = r->oid};
@@ -290,7 +311,7 @@ struct status *owned_refuse_drop(struct ddl *d, const Sherd__V1__RoleDesc *r)
     }
     struct access_list l = access_entries(d->catalog, d->a, 0, r->oid);
     for (int i = 0; i < l.n; i++) {
-        if (!names_role(l.v[i], r->oid)) {
+        if (!names_role(l.v[i], r->oid) || is_orphan(d->catalog, l.v[i])) {
             continue;
         }
         struct acl_object o = object_of(d, l.v[i]);

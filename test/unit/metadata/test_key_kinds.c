@@ -3,6 +3,9 @@
 
 #include "base/scoped.h"
 #include "keys.h"
+#include "metadata/tombstones.h"
+#include "recent_ids.h"
+#include "scheduler/scheduler.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -126,6 +129,63 @@ static void test_ids_are_read_without_decoding(void **state)
     expect_ids(BYTES("name/rel/\0"), BYTES("r"), (struct key_ids){0});
 }
 
+static void test_a_rescue_skips_tables_with_a_tombstone(void **state)
+{
+    (void)state;
+    SCOPED_ARENA(a);
+    struct omap map;
+    omap_init(&map);
+    for (uint32_t id = 1; id <= 2; id++) {
+        Sherd__V1__TableDesc t = SHERD__V1__TABLE_DESC__INIT;
+        t.id = t.database_id = id;
+        omap_put(&map, meta_key_in(a, META_PREFIX_TABLE, id, 4), pb_pack_in(&t, a), 1);
+    }
+    omap_put(&map, meta_key_in(a, META_PREFIX_TOMBSTONE, 1, 4), BYTES(""), 1);
+    struct rescue_tables tables = rescue_tables_read(&map, a);
+    assert_int_equal(tables.count, 1);
+    assert_int_equal(tables.all[0]->id, 2);
+    omap_deinit(&map);
+}
+
+/* Judges a request with one id condition as the leader does. */
+static bool commits(struct recent_ids *m, uint64_t *io_revision, enum id_use use, uint64_t id,
+                    uint64_t checked)
+{
+    SCOPED_BUF(key);
+    buf_put_slice(&key, BYTES(META_PREFIX_ID_CONDITION));
+    buf_put_u8(&key, (uint8_t)use);
+    buf_put_u64(&key, checked);
+    buf_put_u64(&key, id);
+    Sherd__V1__MetaCompare *compare = &(Sherd__V1__MetaCompare){.key = pb_bytes(buf_slice(&key))};
+    Sherd__V1__MetaTxnRequest r = {.n_compares = 1, .compares = &compare};
+    if (!recent_ids_allow(m, &r, *io_revision)) {
+        return false;
+    }
+    recent_ids_note(m, &r, ++*io_revision);
+    return true;
+}
+
+static void test_only_a_need_and_a_removal_of_one_id_conflict(void **state)
+{
+    (void)state;
+    enum { MORE_THAN_REMEMBERED = 10000 };
+    struct recent_ids m = {0};
+    uint64_t now = 1;
+    recent_ids_forget(&m, now);
+    assert_true(commits(&m, &now, ID_NEEDED, 1, 1));
+    assert_true(commits(&m, &now, ID_NEEDED, 1, 1));
+    assert_true(commits(&m, &now, ID_REMOVED, 2, 1));
+    assert_false(commits(&m, &now, ID_REMOVED, 1, 2));
+    assert_false(commits(&m, &now, ID_NEEDED, 2, 1));
+    assert_true(commits(&m, &now, ID_REMOVED, 1, 3));
+    for (uint64_t id = 3; id < MORE_THAN_REMEMBERED; id++) {
+        assert_true(commits(&m, &now, ID_NEEDED, id, now));
+    }
+    assert_true(m.floor > 1);
+    assert_false(commits(&m, &now, ID_NEEDED, 2, 1));
+    recent_ids_forget(&m, now);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -135,6 +195,8 @@ int main(void)
         cmocka_unit_test(test_nested_kinds_are_deleted_alike),
         cmocka_unit_test(test_the_longest_prefix_wins),
         cmocka_unit_test(test_ids_are_read_without_decoding),
+        cmocka_unit_test(test_a_rescue_skips_tables_with_a_tombstone),
+        cmocka_unit_test(test_only_a_need_and_a_removal_of_one_id_conflict),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
