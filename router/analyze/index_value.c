@@ -4,11 +4,11 @@
 #include "catalog/table.h"
 #include "query.h"
 
-struct status *analyze_index_value(struct fiber *f, const struct plan_env *env,
+struct status *inspect_index_value(struct fiber *f, const struct plan_env *env,
                                    const Sherd__V1__TableDesc *t, uint32_t ordinal, struct arena *a,
                                    struct expr **out)
 {
-    TRY(analyze_table_expr(f, env, t, t->columns[ordinal]->generated_sql, a, out));
+    TRY(inspect_table_expr(f, env, t, t->columns[ordinal]->generated_sql, a, out));
     struct expr **predicates = ARENA_ARRAY(a, struct expr *, t->n_indexes);
     int n = 0;
     for (size_t i = 0; i < t->n_indexes; i++) { /* Indexes with one expression share its column. */
@@ -19,7 +19,7 @@ struct status *analyze_index_value(struct fiber *f, const struct plan_env *env,
         if (!index_is_partial(ix)) {
             return NULL;
         }
-        TRY(analyze_table_expr(f, env, t, ix->where_sql, a, &predicates[n++]));
+        TRY(inspect_table_expr(f, env, t, ix->where_sql, a, &predicates[n++]));
     }
     struct expr *guarded = ARENA_NEW(a, struct expr);
     *guarded = (struct expr){.kind = EXPR_CASE,

@@ -3,7 +3,6 @@
 
 #include "analyze/routine/index_code.h"
 #include "analyze/routine/routines.h"
-#include "base/scoped.h"
 #include "catalog/objects.h"
 #include "catalog/routine_names.h"
 #include "catalog/routine_uses.h"
@@ -79,7 +78,8 @@ void rights_of_functions(struct analyzer *z)
 {
     select_items_need_rights(z);
     for (const struct routine_right *r = z->env->routines->rights; r != NULL; r = r->next) {
-        use_add(z, ACL_FUNCTION, r->oid, RIGHT_EXECUTE);
+        use_add(z, ACL_FUNCTION, r->oid, RIGHT_EXECUTE)->as.role = env_caller(z->env);
+        z->q->rights->is_internal = z->env->role == 0;
     }
 }
 
@@ -271,62 +271,6 @@ struct status *rights_of_copy(struct analyzer *z, const Sherd__V1__TableDesc *t,
 }
 
 /* ---- judging ---- */
-
-/* Whether e combines constants without any call, as NOT true does. */
-static bool is_constant(const struct expr *e)
-{
-    bool is = e->kind == EXPR_CONST || (e->kind >= EXPR_AND && e->kind <= EXPR_IN);
-    for (int i = 0; is && i < e->nargs; i++) {
-        is = is_constant(e->args[i]);
-    }
-    return is;
-}
-
-struct status *rights_check_calls(const struct plan_env *env, uint32_t role, const struct expr *e)
-{
-    if (role == 0) {
-        return NULL;
-    }
-    if (e->kind == EXPR_CALL && e->func->op == NULL) {
-        uint32_t oid = e->func->routine_id != 0 ? e->func->routine_id : e->func->id;
-        TRY(acl_need_on(actor_in(env, role), ACL_FUNCTION, oid, RIGHT_EXECUTE));
-    }
-    bool has_branches =
-        e->kind == EXPR_AND || e->kind == EXPR_OR || e->kind == EXPR_CASE || e->kind == EXPR_COALESCE;
-    for (int i = 0; i < e->nargs; i++) {
-        const struct expr *arg = e->args[i];
-        TRY(rights_check_calls(env, role, arg));
-        if (!has_branches || !is_constant(arg)) {
-            continue;
-        }
-        /* Branches that a constant rules out need no privilege. */
-        SCOPED_ARENA(a);
-        struct datum v = DATUM_NULL;
-        if (status_consume(expr_eval_const(&(struct eval_ctx){.arena = a, .io = env->io}, arg, &v))) {
-            continue;
-        }
-        if (e->kind == EXPR_CASE && i % 2 == 0 && i + 1 < e->nargs) {
-            if (!v.is_null && v.i != 0) {
-                return rights_check_calls(env, role, e->args[i + 1]);
-            }
-            i++;
-        } else if (!v.is_null && (e->kind == EXPR_COALESCE || e->kind == (v.i != 0 ? EXPR_OR : EXPR_AND))) {
-            break;
-        }
-    }
-    return NULL;
-}
-
-bool rights_allow_folding(const struct analyzer *z, const struct expr *e)
-{
-    const struct plan_env *env = z->env;
-    if (env->routines != NULL || env->trace != NULL || env->session == NULL || env->user.len == 0) {
-        return true;
-    }
-    /* A schema change has no env->role. */
-    uint32_t role = role_of_owner(env->catalog, arena_strndup(z->a, (const char *)env->user.data, env->user.len));
-    return !status_consume(rights_check_calls(env, role, e));
-}
 
 static struct status *check_use(struct actor a, const struct rights_use *u)
 {

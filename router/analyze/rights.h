@@ -50,6 +50,7 @@ struct rights {
     /* rights_check() has passed with the catalog of this revision, and found that: */
     uint64_t passed;
     bool hides_values; /* it writes rows that its user may not read */
+    bool is_internal;  /* The server runs it for env->caller, so no session checks it. */
 };
 
 /* ---- analysis ---- */
@@ -63,12 +64,6 @@ struct status *rights_of_schema(struct analyzer *z, uint32_t schema) STATUS_MUST
 struct status *rights_of_name(struct analyzer *z, uint32_t schema) STATUS_MUST_CHECK;
 /* Whether a cast to the type can call a user's function. Other casts need no USAGE on the schema. */
 bool cast_runs_code(const struct plan_env *env, const Sherd__V1__TypeDesc *t);
-/* Checks EXECUTE for an expression that is evaluated outside of a plan. Role 0 passes. */
-struct status *rights_check_calls(const struct plan_env *env, uint32_t role,
-                                  const struct expr *e) STATUS_MUST_CHECK;
-/* Whether analysis may replace e by its value. A plan notes the calls that it folds. Elsewhere, a call
- * that the current user may not make stays in the expression, for rights_check_calls() to find. */
-bool rights_allow_folding(const struct analyzer *z, const struct expr *e);
 /* A table, view, sequence or system relation is read through this item; NULL when nothing is noted. */
 struct rights_use *rights_of_item(struct analyzer *z, const struct nsitem *it);
 /* It is the target of d, whose analysis need not be complete. */

@@ -1,6 +1,7 @@
 /* Analysis of the expressions that a table descriptor holds. */
 #include "analyze.h"
 
+#include "analyze/execute_right.h"
 #include "base/check.h"
 #include "base/scoped.h"
 #include "base/turn.h"
@@ -220,7 +221,7 @@ static bool is_materialized(const Sherd__V1__TableDesc *t, const char *sql)
     return is;
 }
 
-struct status *analyze_table_expr(struct fiber *f, const struct plan_env *env,
+struct status *inspect_table_expr(struct fiber *f, const struct plan_env *env,
                                   const Sherd__V1__TableDesc *table, const char *sql,
                                   struct arena *a, struct expr **out)
 {
@@ -243,11 +244,19 @@ struct status *analyze_table_expr(struct fiber *f, const struct plan_env *env,
     return NULL;
 }
 
+struct status *analyze_table_expr(struct fiber *f, const struct plan_env *env,
+                                  const Sherd__V1__TableDesc *table, const char *sql,
+                                  struct arena *a, struct expr **out)
+{
+    TRY(inspect_table_expr(f, env, table, sql, a, out));
+    return env->routines == NULL ? execute_check(env, *out) : NULL;
+}
+
 struct status *table_expr(struct analyzer *z, const Sherd__V1__TableDesc *t, const char *sql,
                           struct expr **out)
 {
     struct plan_env own = *z->env; /* its text is no part of the statement's */
     own.literals = NULL;
     own.trace = NULL;
-    return analyze_table_expr(z->f, &own, t, sql, z->a, out);
+    return inspect_table_expr(z->f, &own, t, sql, z->a, out); /* The statement is checked as a whole. */
 }

@@ -1,6 +1,7 @@
 /* A view in FROM, and what names mean in its text. See view.h. */
 #include "view.h"
 
+#include "analyze/execute_right.h"
 #include "analyze/expr/domain.h"
 #include "analyze/expr/record.h"
 #include "rights.h"
@@ -58,7 +59,7 @@ static struct status *judge_as_ever(void *ctx, const struct type_field *f, const
         return st;
     }
     status_free(st); /* The reader of a stored literal needs no EXECUTE on built-in functions. */
-    env.role = 0;
+    execute_waive(&env);
     env.routines = NULL;
     return domain_check_field(&env, f, v);
 }

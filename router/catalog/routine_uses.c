@@ -1,6 +1,7 @@
 /* See routine_uses.h. */
 #include "routine_uses.h"
 
+#include "acl.h"
 #include "search_objects.h"
 
 struct routine_uses *routine_uses_create(const struct plan_env *env, struct arena *a)
@@ -43,20 +44,41 @@ void routine_uses_name(const struct plan_env *env, const char *name)
     u->has_routines |= n->stamp != 0;
 }
 
+static bool is_listed(const struct routine_right *r, uint32_t oid)
+{
+    while (r != NULL && r->oid != oid) {
+        r = r->next;
+    }
+    return r != NULL;
+}
+
+static void add_once(struct arena *a, struct routine_right **list, uint32_t oid)
+{
+    if (!is_listed(*list, oid)) {
+        struct routine_right *r = ARENA_NEW(a, struct routine_right);
+        *r = (struct routine_right){*list, oid};
+        *list = r;
+    }
+}
+
 void routine_uses_right(const struct plan_env *env, uint32_t oid)
 {
+    if (env->routines != NULL && env_caller(env) != 0) {
+        add_once(env->routines->arena, &env->routines->rights, oid);
+    }
+}
+
+static bool is_open(const struct routine_uses *u, const struct catalog *c, uint32_t oid)
+{
+    return catalog_access(c, (struct access_id){ACL_FUNCTION, oid, 0, u->database}) == NULL;
+}
+
+void routine_uses_operator(const struct plan_env *env, uint32_t oid)
+{
     struct routine_uses *u = env->routines;
-    if (u == NULL || env->role == 0) {
-        return;
+    if (u != NULL && !is_listed(u->open, oid)) {
+        add_once(u->arena, is_open(u, env->catalog, oid) ? &u->open : &u->rights, oid);
     }
-    for (const struct routine_right *r = u->rights; r != NULL; r = r->next) {
-        if (r->oid == oid) {
-            return;
-        }
-    }
-    struct routine_right *r = ARENA_NEW(u->arena, struct routine_right);
-    *r = (struct routine_right){u->rights, oid};
-    u->rights = r;
 }
 
 void routine_uses_call(const struct plan_env *env, const Sherd__V1__RoutineDesc *d)
@@ -90,6 +112,14 @@ bool routine_uses_forbid_inlining(const struct routine_uses *u)
 
 bool routine_uses_are_current(struct routine_uses *u, const struct catalog *c)
 {
+    if (u->open != NULL && u->open_revision != catalog_revision(c)) {
+        for (const struct routine_right *r = u->open; r != NULL; r = r->next) {
+            if (!is_open(u, c, r->oid)) {
+                return false;
+            }
+        }
+        u->open_revision = catalog_is_overlay(catalog_revision(c)) ? 0 : catalog_revision(c);
+    }
     if (u->uses_search && u->search_stamp != search_book_stamp(c, u->database)) {
         return false;
     }

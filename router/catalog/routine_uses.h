@@ -36,13 +36,24 @@ struct routine_uses {
     uint64_t search_stamp;
     struct name_use *other_names; /* name_uses.h */
     uint64_t checked_revision;    /* of a catalog in which those mean the same; or 0 */
+    struct routine_right *open;   /* see routine_uses_operator() */
+    uint64_t open_revision;       /* of a catalog in which those are open to all; or 0 */
 };
+
+/* The role that needs EXECUTE, or 0 if none does. */
+static inline uint32_t env_caller(const struct plan_env *env)
+{
+    return env->role != 0 ? env->role : env->caller;
+}
 
 struct routine_uses *routine_uses_create(const struct plan_env *env, struct arena *a);
 
 /* These do nothing without env->routines. */
 void routine_uses_name(const struct plan_env *env, const char *name);
 void routine_uses_right(const struct plan_env *env, uint32_t oid);
+/* The same for the built-in function of an operator or a cast. While it has no privilege list, it is open
+ * to all, and executions check nothing. The analysis is out of date once it gets a list. */
+void routine_uses_operator(const struct plan_env *env, uint32_t oid);
 void routine_uses_call(const struct plan_env *env, const Sherd__V1__RoutineDesc *d);
 void routine_uses_search(const struct plan_env *env);
 

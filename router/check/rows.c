@@ -4,6 +4,7 @@
  */
 #include "checker.h"
 
+#include "analyze/execute_right.h"
 #include "analyze/expr/domain.h"
 #include "analyze/routine/index_code.h"
 #include "base/scoped.h"
@@ -180,7 +181,13 @@ struct status *check_table_rows(struct checker *c, const Sherd__V1__TableDesc *t
     struct row_check r = {.c = c};
     struct plan_env env = c->x->env;
     env.is_replica = true; /* leaves the foreign keys out */
-    struct status *st = table_write_make(c->f, &env, c->table_arena, t, NULL, &r.rules);
+    execute_waive(&env);   /* It repeats the calls that were made for the stored rows. */
+    Sherd__V1__TableDesc *unowned = ARENA_NEW(c->table_arena, Sherd__V1__TableDesc);
+    *unowned = *t;
+    unowned->owner =
+        arena_strdup(c->table_arena, ""); /* The same goes for the bodies of the keys' functions. */
+    struct status *st = table_write_make(c->f, &env, c->table_arena, unowned, NULL, &r.rules);
+    r.rules.table = t;
     if (st != NULL) {
         return check_report_error(c, (struct finding){.problem = PROBLEM_DEFINITION, .table = t},
                                   st);

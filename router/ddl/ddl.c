@@ -594,7 +594,7 @@ struct status *expr_columns(struct ddl *d, const Sherd__V1__TableDesc *t, const 
     struct columns_used c = {ARENA_ARRAY(d->a, bool, t->n_columns + 1), t->n_columns};
     memset(c.used, 0, t->n_columns + 1);
     struct expr *e;
-    TRY(analyze_table_expr(d->f, &d->x->env, t, sql, d->a, &e));
+    TRY(inspect_table_expr(d->f, &d->x->env, t, sql, d->a, &e));
     expr_walk(&e, see_used, &c);
     *out_used = c.used;
     return NULL;
@@ -785,6 +785,7 @@ struct status *ddl_execute(struct fiber *f, struct exec *x, const struct parsed 
         d.role =
             x->env.session != NULL ? ddl_hooks(&d)->session.role(x->env.session, d.catalog) : 0;
         x->env.role = 0;
+        x->env.caller = d.role;
         if (x->env.session != NULL) {
             resolve_path_again(&d);
         }

@@ -44,6 +44,8 @@ struct ddl {
     struct schema_txn *schema; /* what the change becomes part of; NULL: a job's */
     struct arena *a;           /* = x->arena */
     bool has_rows;             /* rows were written in the transaction: no second attempt */
+    bool repeats_index_calls; /* Indexes are being filled with the values that they had: no EXECUTE. */
+    bool rebuilds_unasked;    /* They follow a changed dependency: only functions' bodies need EXECUTE. */
     struct change change;
     struct key_set *put_keys;       /* those of the change's puts, if there are any */
     struct ddl_locking locking;     /* for the compares that are added from now on */
@@ -239,8 +241,9 @@ struct status *wipe_ranges(struct ddl *d, const struct key_span *ranges, int n) 
  * for its progress. */
 struct status *query_has_rows(struct ddl *d, const Sherd__V1__TableDesc *checked, const char *sql,
                               bool *out_any) STATUS_MUST_CHECK;
-/* The same; *out_row: the first row's values as text, "1, abc". */
-struct status *query_first_row(struct ddl *d, const Sherd__V1__TableDesc *checked, const char *sql,
+/* The same; *out_row: the first row's values as text, "1, abc".
+ * It checks no EXECUTE, so it is only for queries that compare stored keys. */
+struct status *query_first_key(struct ddl *d, const Sherd__V1__TableDesc *checked, const char *sql,
                                bool *out_any, char **out_row) STATUS_MUST_CHECK;
 /* Fills WRITE_ONLY indexes of the table from its rows. 23505 for duplicates of a unique one. own:
  * in this transaction, else in transactions of its own. */
@@ -256,6 +259,7 @@ struct status *delete_all_rows(struct ddl *d, const Sherd__V1__TableDesc *t,
 /* ---- writing all rows anew (rewrite.c) ---- */
 struct new_value { /* of a column, over the row's other columns */
     uint32_t ordinal;
+    bool is_relabeled;  /* The value stays the same, apart from its type or collation. */
     struct expr *value; /* NULL: the hidden key, a new one for each row */
 };
 /* Rows of a table that shares its buckets stay where they are. */

@@ -1,7 +1,6 @@
 /* Schema changes that touch rows: fences, wiping, validation queries, backfill. */
 #include "rows.h"
 
-#include "access/calls.h"
 #include "index/vector_build.h"
 #include "outlook.h"
 
@@ -67,8 +66,8 @@ static bool needs_own_txn(const struct ddl *d, const struct plan *plan)
     return needs;
 }
 
-struct status *query_first_row(struct ddl *d, const Sherd__V1__TableDesc *checked, const char *sql,
-                               bool *out_any, char **out_row)
+static struct status *run_query(struct ddl *d, uint32_t caller, const Sherd__V1__TableDesc *checked,
+                                const char *sql, bool *out_any, char **out_row)
 {
     struct parsed *p;
     SCOPED_PROGRESS(progress);
@@ -80,7 +79,8 @@ struct status *query_first_row(struct ddl *d, const Sherd__V1__TableDesc *checke
     struct arena *a = arena_create(0);
     struct exec x = *d->x; /* the operators keep its address */
     x.env.is_stored_text = true;
-    x.env.avoids_inlining |= d->role != 0; /* This plan checks no privileges, but a call does. */
+    x.env.caller = caller;
+    x.env.avoids_inlining |= d->role != 0; /* A body needs EXECUTE only for the calls that it reaches. */
     x.env.fires_no_triggers = true;
     x.env.column_cache = COLUMN_CACHE_OFF;
     struct status *st = plan_statement(d->f, &x.env, p, 0, NULL, 0, &plan);
@@ -132,7 +132,13 @@ struct status *query_first_row(struct ddl *d, const Sherd__V1__TableDesc *checke
 struct status *query_has_rows(struct ddl *d, const Sherd__V1__TableDesc *checked, const char *sql,
                               bool *out_any)
 {
-    return query_first_row(d, checked, sql, out_any, NULL);
+    return run_query(d, d->x->env.caller, checked, sql, out_any, NULL);
+}
+
+struct status *query_first_key(struct ddl *d, const Sherd__V1__TableDesc *checked, const char *sql,
+                               bool *out_any, char **out_row)
+{
+    return run_query(d, 0, checked, sql, out_any, out_row);
 }
 
 /* ---- scanning a table's rows with their keys ---- */
@@ -379,7 +385,6 @@ struct status *fill_locked(struct ddl *d, Sherd__V1__TableDesc *t, uint32_t inde
         return NULL;
     }
     struct txn *own;
-    TRY(permit_index_calls(d, t, table_index(t, index_id)));
     TRY(begin_fill(d, t, index_id, index_id + 1, &own));
     TRY(vector_index_train_locked(d, t, index_id, own));
     TRY(backfill(d, t, &index_id, 1, own));
@@ -402,7 +407,7 @@ struct status *delete_all_rows(struct ddl *d, const Sherd__V1__TableDesc *t, str
         struct txn_write *ops = ARENA_ARRAY(a, struct txn_write, n * (int)t->n_indexes + 1);
         int nops = 0;
         struct index_rows *keys = NULL;
-        st = st == NULL ? index_rows_make(d, a, t, &keys) : st;
+        st = st == NULL ? index_rows_repeat(d, a, t, &keys) : st;
         for (int r = 0; r < n && st == NULL; r++) {
             st = index_rows_fill(keys, a, rows[r].values);
             for (size_t k = 0; k < t->n_indexes && st == NULL; k++) {

@@ -28,9 +28,12 @@ struct status *fill_indexes(struct ddl *d, const struct fill *fill) STATUS_MUST_
 
 /* ---- index_rows.c ---- */
 struct index_rows;
-/* For rows of this form of the table; in the arena. */
+/* For rows of this form of the table; in the arena. The table's owner needs EXECUTE. */
 struct status *index_rows_make(struct ddl *d, struct arena *a, const Sherd__V1__TableDesc *t,
                                struct index_rows **out) STATUS_MUST_CHECK;
+/* The same for entries that exist already, and are to be copied or found. Nobody needs EXECUTE. */
+struct status *index_rows_repeat(const struct ddl *d, struct arena *a, const Sherd__V1__TableDesc *t,
+                                 struct index_rows **out) STATUS_MUST_CHECK;
 /* Replaces the context of its expressions, in which they read spatial_ref_sys. */
 void index_rows_evaluate_in(struct index_rows *x, struct eval_ctx eval);
 /* Adds to the row what expressions of indexes give. Rows do not store it. */

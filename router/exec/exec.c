@@ -5,6 +5,7 @@
  * fragment is copied from the plan's template and only the key is encoded.
  */
 #include "exec.h"
+#include "analyze/rights.h"
 #include "exec/read/system_reuse.h"
 
 #include "analyze/analyze.h"
@@ -67,6 +68,9 @@ static int64_t run_clock(void *ctx)
 
 struct status *run_create(struct fiber *f, const struct plan *p, struct exec *x, struct run **out)
 {
+    if (p->q->rights != NULL && p->q->rights->is_internal) {
+        TRY(rights_check(p->q->rights, x->env.catalog));
+    }
     const struct query *q = p->q;
     if (x->nparams < q->nparams) {
         return status_sql(INVALID, "08P01",

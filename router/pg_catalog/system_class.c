@@ -1,8 +1,8 @@
 /* pg_class and what hangs on it: attributes, defaults, indexes, constraints, sequences,
  * comments, and the views over them. */
 #include "ddl/access/access.h"
-#include "ddl/table/constraints.h"
 #include "ddl/ddl.h"
+#include "ddl/table/constraints.h"
 #include "print/print.h"
 #include "system_internal.h"
 #include "system_stats.h"
@@ -606,7 +606,7 @@ static size_t check_columns(struct row_maker *m, const Sherd__V1__TableDesc *t, 
     bool *is_read = ARENA_ARRAY(a, bool, t->n_columns + 1);
     struct expr *e;
     size_t n = 0;
-    if (!status_consume(analyze_table_expr(fiber_current(), &m->x->env, t, sql, a, &e))) {
+    if (!status_consume(inspect_table_expr(fiber_current(), &m->x->env, t, sql, a, &e))) {
         expr_vars(e, see_check_column, is_read);
     }
     for (uint32_t i = 0; i < t->n_columns; i++) {

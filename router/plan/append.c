@@ -3,6 +3,7 @@
 
 #include "analyze/analyze.h"
 #include "analyze/analyze_limits.h"
+#include "analyze/execute_right.h"
 #include "analyze/partition_tree.h"
 #include "base/turn.h"
 #include "catalog/inherit.h"
@@ -67,7 +68,10 @@ static struct status *append_new(struct planner *p, const struct rel *table, str
     } else {
         query_depends_on_family(p->q, p->env->catalog, t);
     }
-    TRY(partition_tree_make(p->f, p->env, p->a, t, &x->tree));
+    struct routine_right *before = waiver_begin(p->env);
+    struct status *made = partition_tree_make(p->f, p->env, p->a, t, &x->tree);
+    waiver_end(p->env, before, WAIVE_ALL); /* The keys only serve to find stored rows. */
+    TRY(made);
     x->inputs = ARENA_ARRAY(p->a, struct append_input, x->tree->nleaves + 1);
     x->prunes = ARENA_ARRAY(p->a, struct key_cond *, x->tree->nlevels);
     n->rows = 1;

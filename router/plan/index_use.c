@@ -2,6 +2,7 @@
 #include "index_use.h"
 
 #include "analyze/analyze.h"
+#include "analyze/execute_right.h"
 #include "analyze/routine/index_code.h"
 #include "analyze/routine/key_rules.h"
 #include "catalog/collation.h"
@@ -50,7 +51,7 @@ const struct expr *index_expr(struct planner *p, const struct rel *table, const 
     }
     struct expr *e;
     struct plan_env env = *p->env;
-    env.role = 0; /* It is only compared with the statement's expressions, which takes no EXECUTE. */
+    execute_waive(&env); /* It is only compared with the statement's expressions. */
     if (!status_consume(analyze_table_pattern(p->f, &env, table->table, sql, p->a, &e))) {
         struct to_vars t = {.a = p->a, .table = table};
         e = expr_map(p->a, e, column_to_var, &t);

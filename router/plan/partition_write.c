@@ -2,6 +2,7 @@
 #include "catalog/partition.h"
 
 #include "analyze/analyze.h"
+#include "analyze/execute_right.h"
 #include "analyze/partition_tree.h"
 #include "base/turn.h"
 #include "catalog/inherit.h"
@@ -53,7 +54,10 @@ struct status *table_write_family(struct fiber *f, const struct plan_env *env, s
 {
     const char *sql;
     TRY(partition_constraint(env, a, w->table, &sql));
-    TRY(sql != NULL ? analyze_table_expr(f, env, w->table, sql, a, &w->bound) : NULL);
+    struct routine_right *before = waiver_begin(env);
+    struct status *st = sql != NULL ? analyze_table_expr(f, env, w->table, sql, a, &w->bound) : NULL;
+    waiver_end(env, before, w->root != NULL ? WAIVE_ALL : WAIVE_NOTHING); /* The root notes the keys. */
+    TRY(st);
     if (!table_is_partitioned(w->table)) {
         return NULL;
     }

@@ -3,6 +3,7 @@
 
 #include "analyze/analyze.h"
 #include "analyze/analyze_limits.h"
+#include "analyze/execute_right.h"
 #include "analyze/partition_tree.h"
 #include "append.h"
 #include "base/stack.h"
@@ -201,7 +202,10 @@ static struct status *need_keys(struct planner *p, struct rel *lock, struct row_
         add_primary_key(p, lock, l->rel, l->table, NULL);
         return NULL;
     }
-    TRY(partition_tree_make(p->f, p->env, p->a, l->table, &l->tree));
+    struct routine_right *before = waiver_begin(p->env);
+    struct status *made = partition_tree_make(p->f, p->env, p->a, l->table, &l->tree);
+    waiver_end(p->env, before, WAIVE_ALL); /* The keys only serve to find stored rows. */
+    TRY(made);
     add_key(p, lock, l->rel->col_vars[l->tree->tableoid]);
     for (int i = 0; i < l->tree->nleaves; i++) {
         const struct partition *leaf = l->tree->leaves[i];

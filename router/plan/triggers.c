@@ -1,6 +1,7 @@
 /* See triggers.h. */
 #include "triggers.h"
 
+#include "analyze/execute_right.h"
 #include "analyze/routine/triggers.h"
 #include "catalog/inherit.h"
 #include "catalog/routine_uses.h"
@@ -61,7 +62,9 @@ static struct status *find_set_columns(struct fiber *f, const struct plan_env *e
         if (!c->dropped && c->generated_sql[0] != '\0') {
             struct set_search search = {is_set, has_before};
             struct expr *e = NULL;
-            TRY(analyze_table_expr(f, env, t, c->generated_sql, a, &e));
+            struct plan_env system = *env;
+            execute_waive(&system); /* Only its columns are of interest. */
+            TRY(analyze_table_expr(f, &system, t, c->generated_sql, a, &e));
             expr_vars(e, see_column, &search);
             is_set[i] |= search.is_found;
         }

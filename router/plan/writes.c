@@ -9,6 +9,7 @@
 #include "pnode.h"
 
 #include "analyze/analyze.h"
+#include "analyze/execute_right.h"
 #include "analyze/expr/domain.h"
 #include "analyze/expr/row_collation.h"
 #include "analyze/index_value.h"
@@ -203,6 +204,31 @@ static bool key_changes(const struct dml *d, const Sherd__V1__TableDesc *t,
     return ix->where_sql != NULL && ix->where_sql[0] != '\0';
 }
 
+/* Whether the statement leaves all columns of e as they are, so that e only repeats its calls. */
+static bool keeps_inputs(const struct dml *d, const Sherd__V1__TableDesc *t, const struct expr *e)
+{
+    bool keeps = d != NULL && (e->kind != EXPR_COLUMN || !touches(d, t, 1, &(uint32_t){(uint32_t)e->index}));
+    for (int i = 0; keeps && i < e->nargs; i++) {
+        keeps = keeps_inputs(d, t, e->args[i]);
+    }
+    return keeps;
+}
+
+/* A generated column or an index predicate; without `sql`, the index expression of that ordinal. */
+static struct status *derived_expr(struct fiber *f, const struct plan_env *env, struct arena *a,
+                                   const Sherd__V1__TableDesc *t, const struct dml *d, const char *sql,
+                                   uint32_t ordinal, struct expr **out)
+{
+    struct routine_right *before = waiver_begin(env);
+    struct status *st = sql != NULL ? inspect_table_expr(f, env, t, sql, a, out)
+                                    : inspect_index_value(f, env, t, ordinal, a, out);
+    /* Replacing a function of an index rebuilds the index, so there it repeats its calls too. */
+    enum waiver repeated = sql == NULL || key_table(env->catalog, t, sql) != NULL ? WAIVE_ALL : WAIVE_REPEATED;
+    waiver_end(env, before, st == NULL && keeps_inputs(d, t, *out) ? repeated : WAIVE_NOTHING);
+    TRY(st);
+    return env->routines == NULL ? execute_check(env, *out) : NULL;
+}
+
 /* A condition that is true, or an error of the domain. */
 static struct status *check_domain(struct fiber *f, const struct plan_env *env, struct arena *a,
                                    const Sherd__V1__ColumnDesc *c, struct table_write *w)
@@ -290,17 +316,18 @@ struct status *table_write_make(struct fiber *f, const struct plan_env *env, str
         }
         if (!c->dropped && c->generated_sql != NULL && c->generated_sql[0] != '\0') {
             struct expr *e;
-            TRY(analyze_table_expr(f, env, t, c->generated_sql, a, &e));
+            TRY(derived_expr(f, env, a, t, d, c->generated_sql, 0, &e));
             struct type_io io = catalog_io(env);
-            TRY(expr_cast(a, stored_literal_io(env, a, &io, c->type), e, c->type, c->typmod,
-                          CAST_ASSIGNMENT, &e));
+            const struct type_io *stored = stored_literal_io(env, a, &io, c->type);
+            TRY(keeps_inputs(d, t, e) ? expr_cast(a, stored, e, c->type, c->typmod, CAST_ASSIGNMENT, &e)
+                                      : execute_cast(env, a, stored, e, c->type, c->typmod, CAST_ASSIGNMENT, &e));
             w->generated[w->ngenerated++] = (struct set_item){.ordinal = (int)i, .value = e};
         }
     }
     for (size_t i = 0; i < t->n_columns; i++) { /* of the indexes; they may read the others */
         struct expr *e;
         if (index_has_expr(t, (uint32_t)i)) {
-            TRY(analyze_index_value(f, env, t, (uint32_t)i, a, &e));
+            TRY(derived_expr(f, env, a, t, d, NULL, (uint32_t)i, &e));
             w->generated[w->ngenerated++] = (struct set_item){.ordinal = (int)i, .value = e};
             w->nvirtual++;
         }
@@ -313,7 +340,10 @@ struct status *table_write_make(struct fiber *f, const struct plan_env *env, str
         /* A value that stays may be older than a constraint that is NOT VALID. */
         if (!c->dropped && c->domain != 0 &&
             (touches(d, t, 1, &c->ordinal) || !domain_has_unvalidated_check(env->catalog, c->domain))) {
-            TRY(check_domain(f, env, a, c, w));
+            struct routine_right *before = waiver_begin(env);
+            struct status *st = check_domain(f, env, a, c, w);
+            waiver_end(env, before, touches(d, t, 1, &c->ordinal) ? WAIVE_NOTHING : WAIVE_REPEATED);
+            TRY(st);
         }
     }
     for (size_t i = 0; i < t->n_constraints; i++) {
@@ -330,7 +360,7 @@ struct status *table_write_make(struct fiber *f, const struct plan_env *env, str
         iw->desc = t->indexes[i];
         iw->is_key_changed = key_changes(d, t, t->indexes[i]);
         if (iw->desc->where_sql != NULL && iw->desc->where_sql[0] != '\0') {
-            TRY(analyze_table_expr(f, env, t, iw->desc->where_sql, a, &iw->where));
+            TRY(derived_expr(f, env, a, t, d, iw->desc->where_sql, 0, &iw->where));
         }
     }
     bool has_keys = !env->is_replica && !t->triggers_disabled;
@@ -716,7 +746,11 @@ struct status *plan_write_make(struct planner *p, struct dml *d, struct pnode *i
     w->dml = d;
     w->input = input;
     bool is_merge = d->tag == PLAN_MERGE;
-    TRY(table_write_make(p->f, p->env, p->a, d->table, is_insert || is_merge ? NULL : d, &w->t));
+    struct routine_right *before = waiver_begin(p->env);
+    struct status *made = table_write_make(p->f, p->env, p->a, d->table, is_insert || is_merge ? NULL : d, &w->t);
+    /* DELETE evaluates only the expressions of indexes, to find the entries. */
+    waiver_end(p->env, before, d->tag == PLAN_DELETE ? WAIVE_ALL : WAIVE_NOTHING);
+    TRY(made);
     warn_of_old_rules(p, &w->t);
     warn_of_partition_keys(p, d->table);
     if (is_insert && d->conflict != CONFLICT_UPDATE) {

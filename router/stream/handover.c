@@ -283,7 +283,7 @@ static struct status *use_table(struct fiber *f, struct handover *h, uint32_t id
                     .catalog = stream_descriptors_catalog(h->descriptors),
                     .a = h->table_arena};
     if (!h->table->needs_handover ||
-        status_consume(index_rows_make(&d, h->table_arena, &h->table->desc, &h->expressions))) {
+        status_consume(index_rows_repeat(&d, h->table_arena, &h->table->desc, &h->expressions))) {
         h->expressions = NULL;
     }
     return fiber_check(f);

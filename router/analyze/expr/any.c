@@ -1,6 +1,7 @@
 /* See any.h. */
 #include "any.h"
 
+#include "analyze/execute_right.h"
 #include "collate.h"
 #include "record.h"
 #include "row_address.h"
@@ -67,5 +68,6 @@ struct status *make_any(struct analyzer *z, const char *op, struct expr *left, s
     (*out)->func = b.f;
     (*out)->negate = is_all;
     (*out)->location = location;
+    execute_note(z->env, *out);
     return collate_node(z, out);
 }

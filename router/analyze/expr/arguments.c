@@ -1,6 +1,6 @@
 /* What EXECUTE gives and PREPARE declares: expressions without columns, and names of types. */
 #include "analyze/analyze.h"
-#include "analyze/rights.h"
+#include "analyze/execute_right.h"
 
 static struct status *not_coercible(struct analyzer *z, int i, const struct expr *e, type_oid to)
 {
@@ -41,6 +41,7 @@ struct status *plan_constant(struct fiber *f, const struct exec *x, const struct
                            .random = draw,
                            .session_call = call,
                            .ctx = &who};
+    TRY(execute_check(&x->env, e));
     return expr_eval_const(&ctx, e, out);
 }
 
@@ -90,7 +91,6 @@ struct status *plan_arguments(struct fiber *f, const struct exec *x, const struc
         }
         TRY(st);
         TRY(judge(&z, prepare, k, &cast));
-        TRY(rights_check_calls(&x->env, x->env.role, cast));
         TRY(plan_constant(f, x, cast, &out[k]));
     }
     return NULL;

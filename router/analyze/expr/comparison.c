@@ -2,6 +2,7 @@
 #include "comparison.h"
 
 #include "analyze/analyze_limits.h"
+#include "analyze/execute_right.h"
 #include "any.h"
 #include "base/stack.h"
 #include "base/turn.h"
@@ -179,6 +180,7 @@ static struct status *in_by_type(struct analyzer *z, int n, struct expr **args, 
     (*out)->func = equality.func;
     (*out)->negate = negate;
     (*out)->location = location;
+    execute_note(z->env, *out);
     return collate_node(z, out);
 }
 

@@ -5,7 +5,7 @@
  */
 #include "domain.h"
 #include "analyze/analyze.h"
-#include "analyze/rights.h"
+#include "analyze/execute_right.h"
 #include "base/scoped.h"
 #include "collate.h"
 
@@ -35,7 +35,8 @@ struct status *domain_check_expr(struct fiber *f, const struct plan_env *env, st
     own.literals = NULL;
     own.trace = NULL;
     own.view = NULL;
-    return analyze_table_expr(f, &own, domain_as_table(a, type, typmod), sql, a, out);
+    /* EXECUTE is checked with the expression around it. */
+    return inspect_table_expr(f, &own, domain_as_table(a, type, typmod), sql, a, out);
 }
 
 static void value_for_column(struct expr **node, void *ctx)
@@ -111,7 +112,7 @@ struct status *domain_coerce(struct analyzer *z, struct expr *e, type_oid domain
         query_types(z->q, t);
     }
     TRY(domain_value(z->f, z->env, z->a, domain, e, out));
-    if (e->kind != EXPR_CONST || *out == e || !rights_allow_folding(z, *out)) {
+    if (e->kind != EXPR_CONST || *out == e || !execute_allows_folding(z->env, *out)) {
         return NULL;
     }
     struct eval_ctx ctx = {.arena = z->a, .io = z->env->io};
@@ -128,7 +129,6 @@ struct status *domain_check_field(const struct plan_env *env, const struct type_
     SCOPED_ARENA(a);
     struct expr *e = expr_const(a, field->type, *value);
     TRY(domain_value(fiber_current(), env, a, field->domain, e, &e));
-    TRY(rights_check_calls(env, env->role, e));
     struct exec x = {
         .env = *env, .arena = a, .txn_now_us = env->io->now_us, .stmt_now_us = env->io->now_us};
     return plan_constant(fiber_current(), &x, e, &(struct datum){0});

@@ -7,31 +7,33 @@
  * for execution, where it fails only if it is reached.
  */
 #include "analyze/analyze.h"
+#include "analyze/execute_right.h"
+#include "analyze/parse/new_words.h"
+#include "analyze/parse/trace.h"
 #include "analyze/rights.h"
+#include "analyze/routine/variable.h"
+#include "analyze/view.h"
 #include "any.h"
-#include "parameters.h"
 #include "catalog/catalog_names.h"
 #include "catalog/collation.h"
 #include "collate.h"
 #include "comparison.h"
-#include "analyze/parse/new_words.h"
+#include "parameters.h"
 #include "record.h"
 #include "row_address.h"
 #include "row_address_test.h"
 #include "spatial_types.h"
 #include "sql_json.h"
-#include "analyze/parse/trace.h"
-#include "analyze/routine/variable.h"
-#include "analyze/view.h"
 
 #include "analyze/analyze_limits.h"
 #include "catalog/name_uses.h"
 #include "catalog/names.h"
+#include "catalog/routine_names.h"
 #include "sql/array.h"
 #include "sql/extension.h"
 #include "sql/null_call.h"
-#include "xml.h"
 #include "user_operators.h"
+#include "xml.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -145,7 +147,7 @@ struct status *coerce(struct analyzer *z, struct expr *e, type_oid to, int32_t t
     }
     int location = e->location;
     e = cc == CAST_EXPLICIT && e->nargs > 0 ? ctid_guard_cast(z, e, to) : e;
-    TRY(at(z, expr_cast(z->a, literal_io(z, to), e, to, typmod, cc, out), location));
+    TRY(at(z, execute_cast(z->env, z->a, literal_io(z, to), e, to, typmod, cc, out), location));
     if (*out != e) {
         (*out)->location = location;
         (*out)->collation = collation_of(z->q, e);
@@ -242,7 +244,7 @@ struct expr *fold(struct analyzer *z, struct expr *e)
             return e;
         }
     }
-    if (!rights_allow_folding(z, e)) {
+    if (!execute_allows_folding(z->env, e)) {
         return e;
     }
     /* What is large is made when the statement runs, which shares the loop and can be cancelled. */
@@ -319,6 +321,7 @@ struct status *make_op(struct analyzer *z, const char *op, struct expr *left, st
     struct expr *e = expr_call(z->a, f, result, n, copy);
     e->typmod = -1;
     e->location = location;
+    execute_note(z->env, e);
     TRY(collate_node(z, &e));
     *out = fold(z, e);
     bool compares = result == TYPE_BOOL && op[strspn(op, "<=>")] == '\0';
@@ -443,6 +446,22 @@ static struct status *node_list(struct analyzer *z, struct scope *sc, PgQuery__N
     return NULL;
 }
 
+/* A branch that a constant rules out needs no EXECUTE, unless a part of it may be computed ahead. */
+static struct status *node_branch(struct analyzer *z, struct scope *sc, const PgQuery__Node *n,
+                                  bool is_dead, struct expr **out)
+{
+    if (!is_dead) {
+        return analyze_expr(z, sc, n, out);
+    }
+    int nvars = z->q->nvars, nsubplans = z->q->nsubplans;
+    struct routine_right *before = waiver_begin(z->env);
+    struct status *st = analyze_expr(z, sc, n, out);
+    bool is_plain = st == NULL && z->q->nvars == nvars && z->q->nsubplans == nsubplans &&
+                    !expr_is_volatile(*out) && !expr_is_stable(*out);
+    waiver_end(z->env, before, is_plain ? WAIVE_ALL : WAIVE_NOTHING);
+    return st;
+}
+
 static struct status *node_bool(struct analyzer *z, struct scope *sc, const PgQuery__BoolExpr *b,
                                 struct expr **out)
 {
@@ -456,9 +475,13 @@ static struct status *node_bool(struct analyzer *z, struct scope *sc, const PgQu
         place = "NOT";
     }
     struct expr **args = ARENA_ARRAY(z->a, struct expr *, b->n_args);
+    bool is_over = false;
     for (size_t i = 0; i < b->n_args; i++) {
-        TRY(analyze_expr(z, sc, b->args[i], &args[i]));
+        struct datum v;
+        TRY(node_branch(z, sc, b->args[i], is_over, &args[i]));
         TRY(coerce_bool(z, args[i], place, &args[i]));
+        is_over |= i + 1 < b->n_args && execute_is_decided(z->env, args[i], &v) && !v.is_null &&
+                   (v.i != 0) == (kind == EXPR_OR);
     }
     struct expr *e = expr_bool(z->a, kind, (int)b->n_args, args);
     e->location = b->location;
@@ -641,7 +664,8 @@ static struct status *node_nullif(struct analyzer *z, struct scope *sc, const Pg
     const struct func_def *f;
     type_oid left = l->type, right = 0, result = 0, mark = query_ctid(z->q, l);
     if (mark == 0 && (l->type != TYPE_TID || query_ctid(z->q, r) == 0) &&
-        status_consume(resolve_op(z, slice_str("="), l->type, r->type, &f, &left, &right, &result))) {
+        status_consume(
+            resolve_op(z, slice_str("="), l->type, r->type, &f, &left, &right, &result))) {
         left = l->type; /* It is a user's operator, or one between two kinds of rows. */
     }
     if (left != l->type) {
@@ -752,18 +776,23 @@ static struct status *node_case(struct analyzer *z, struct scope *sc, const PgQu
         TRY(coerce_unknown(z, &subject));
     }
     struct expr *value = subject != NULL ? once_value(z, subject) : NULL;
+    bool is_over = false;
     for (int i = 0; i < n; i++) {
         const PgQuery__CaseWhen *w = c->args[i]->case_when;
         struct expr *test;
-        TRY(analyze_expr(z, sc, w->expr, &test));
+        TRY(node_branch(z, sc, w->expr, is_over, &test));
         if (subject != NULL) {
             TRY(make_op(z, "=", value, test, w->location, &test));
         }
         TRY(coerce_bool(z, test, "CASE/WHEN", &args[2 * i]));
-        TRY(analyze_expr(z, sc, w->result, &results[i + 1]));
+        struct datum v = DATUM_NULL;
+        bool is_decided = execute_is_decided(z->env, args[2 * i], &v);
+        bool is_true = is_decided && !v.is_null && v.i != 0;
+        TRY(node_branch(z, sc, w->result, is_over || (is_decided && !is_true), &results[i + 1]));
+        is_over |= is_true;
     }
     if (c->defresult != NULL) {
-        TRY(analyze_expr(z, sc, c->defresult, &results[0]));
+        TRY(node_branch(z, sc, c->defresult, is_over, &results[0]));
     } else {
         results[0] = expr_const(z->a, TYPE_UNKNOWN, DATUM_NULL);
         results[0]->typmod = -1;
@@ -791,12 +820,32 @@ static struct status *node_case(struct analyzer *z, struct scope *sc, const PgQu
     return NULL;
 }
 
+static bool note_found(void *found, const Sherd__V1__RoutineDesc *d)
+{
+    *(bool *)found = d != NULL;
+    return false;
+}
+
+static bool has_user_casts(const struct plan_env *env)
+{
+    bool has = false;
+    catalog_each_routine_named(env->catalog, env->database_id, ROUTINE_CAST_NAME, note_found, &has);
+    return has;
+}
+
 static struct status *node_variadic(struct analyzer *z, struct scope *sc, enum expr_kind kind,
                                     const char *what, PgQuery__Node *const *nodes, size_t n,
                                     int location, struct expr **out)
 {
-    struct expr **args;
-    TRY(node_list(z, sc, nodes, n, &args));
+    struct expr **args = ARENA_ARRAY(z->a, struct expr *, n + 1);
+    bool is_over = false;
+    for (size_t i = 0; i < n; i++) {
+        struct datum v;
+        TRY(node_branch(z, sc, nodes[i], is_over, &args[i]));
+        /* A constant with a type might pass through a user's cast, which can give NULL. */
+        is_over |= kind == EXPR_COALESCE && i + 1 < n && execute_is_decided(z->env, args[i], &v) &&
+                   !v.is_null && (args[i]->type == TYPE_UNKNOWN || !has_user_casts(z->env));
+    }
     type_oid common, mark = ctid_meet(z, (int)n, args);
     TRY(coerce_common(z, (int)n, args, what, &common));
     if (kind == EXPR_GREATEST && !type_has_order(common)) {

@@ -1,6 +1,7 @@
 /* See triggers.h. */
 #include "triggers.h"
 
+#include "analyze/execute_right.h"
 #include "analyze/rights.h"
 #include "analyze/view.h"
 
@@ -91,7 +92,7 @@ struct status *analyze_stored_when(struct fiber *f, const struct plan_env *env,
     TRY(analyze_trigger_when(f, &plain, table, query->target_list[0]->res_target->val, a, out));
     int width = 2 * (int)table->n_columns;
     expr_walk(out, merge_whole_rows, &width);
-    return NULL;
+    return env->routines == NULL ? execute_check(env, *out) : NULL;
 }
 
 /* ---- transition tables ---- */

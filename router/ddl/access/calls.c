@@ -6,43 +6,6 @@
 #include "analyze/parse/parse_tree.h"
 #include "analyze/rights.h"
 #include "analyze/routine/routines.h"
-#include "base/check.h"
-
-struct status *permit_calls(struct ddl *d, const struct expr *e)
-{
-    return d->role != 0 ? rights_check_calls(&d->x->env, d->role, e) : NULL;
-}
-
-struct status *permit_calls_in_text(struct ddl *d, const Sherd__V1__TableDesc *t, const char *sql)
-{
-    struct expr *e = NULL;
-    if (d->role == 0) {
-        return NULL;
-    }
-    TRY(analyze_table_expr(d->f, &d->x->env, t, sql, d->a, &e));
-    ASSERT(e != NULL);
-    return permit_calls(d, e);
-}
-
-struct status *permit_index_calls(const struct ddl *d, const Sherd__V1__TableDesc *t,
-                                  const Sherd__V1__IndexDesc *ix)
-{
-    struct ddl owner = *d;
-    owner.role = d->role != 0 ? role_of_owner(d->catalog, t->owner) : 0;
-    for (size_t i = 0; i < ix->n_columns; i++) {
-        const Sherd__V1__ColumnDesc *c = t->columns[ix->columns[i]->ordinal];
-        TRY(c->is_virtual ? permit_calls_in_text(&owner, t, c->generated_sql) : NULL);
-    }
-    return ix->where_sql[0] != '\0' ? permit_calls_in_text(&owner, t, ix->where_sql) : NULL;
-}
-
-struct status *permit_rewrite(const struct ddl *d, const Sherd__V1__TableDesc *t)
-{
-    for (size_t i = 0; t->partition_key == NULL && i < t->n_indexes; i++) {
-        TRY(permit_index_calls(d, t, t->indexes[i]));
-    }
-    return NULL;
-}
 
 static struct status *use_schema(struct ddl *d, uint32_t id)
 {

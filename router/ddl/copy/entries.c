@@ -25,7 +25,7 @@ struct status *entries_open(struct ddl *d, struct arena *a, const Sherd__V1__Tab
     for (size_t c = 0; c < t->n_columns; c++) {
         e->ordinals[c] = (int)c;
     }
-    return index_rows_make(d, a, t, &e->expressions);
+    return index_rows_repeat(d, a, t, &e->expressions);
 }
 
 struct status *entries_decode(struct entries *e, struct slice stored)

@@ -49,7 +49,7 @@ static struct status *index_calls(struct ddl *d, const Sherd__V1__TableDesc *t,
         const char *sql = c == NULL ? ix->where_sql : c->is_virtual ? c->generated_sql : "";
         if (sql[0] != '\0') {
             struct expr *e;
-            TRY(analyze_table_expr(d->f, &d->x->env, t, sql, d->a, &e));
+            TRY(inspect_table_expr(d->f, &d->x->env, t, sql, d->a, &e));
             expr_walk(&e, note_call, out);
         }
     }

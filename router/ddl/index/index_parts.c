@@ -3,7 +3,6 @@
 #include "ddl/table/alter.h"
 
 #include "analyze/analyze.h"
-#include "ddl/access/calls.h"
 #include "ddl/literals.h"
 #include "ddl/type/collations.h"
 #include "ddl/type/type.h"
@@ -22,7 +21,6 @@ static struct status *analyze_part(struct ddl *d, const Sherd__V1__TableDesc *t,
     if (!is_immutable) {
         return status_sql(INVALID, "42P17", "functions in %s must be marked IMMUTABLE", what);
     }
-    TRY(permit_calls(d, *out));
     TRY(expr_text(d, t->name, n, out_sql));
     TRY(literals_fix(d, t, (*out)->type, out_sql));
     return index_routines_check(d, t, n, *out_sql);

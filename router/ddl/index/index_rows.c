@@ -6,7 +6,9 @@
 
 #include "analyze/analyze.h"
 #include "analyze/analyze_limits.h"
+#include "analyze/execute_right.h"
 #include "analyze/index_value.h"
+#include "catalog/acl.h"
 #include "catalog/catalog_names.h"
 #include "catalog/extensions/reference_systems.h"
 #include "catalog/vector_index.h"
@@ -32,6 +34,25 @@ static void env_of(struct ddl *d, const Sherd__V1__TableDesc *t, struct plan_env
     out->catalog = d->catalog;
 }
 
+/* Whether the entries existed before, with the same values. */
+static bool repeats_calls(const struct ddl *d, const Sherd__V1__TableDesc *t)
+{
+    /* A restore, whose tables have no version yet, and the retraining of an index repeat calls too. */
+    bool repeats = d->repeats_index_calls || (d->x == NULL && t->version == 0);
+    for (size_t i = 0; d->x == NULL && i < t->n_indexes; i++) {
+        repeats |= t->indexes[i]->replaces_oid != 0;
+    }
+    return repeats;
+}
+
+struct status *index_rows_repeat(const struct ddl *d, struct arena *a,
+                                 const Sherd__V1__TableDesc *t, struct index_rows **out)
+{
+    struct ddl repeating = *d;
+    repeating.repeats_index_calls = true;
+    return index_rows_make(&repeating, a, t, out);
+}
+
 struct status *index_rows_make(struct ddl *d, struct arena *a, const Sherd__V1__TableDesc *t,
                                struct index_rows **out)
 {
@@ -49,21 +70,28 @@ struct status *index_rows_make(struct ddl *d, struct arena *a, const Sherd__V1__
     x->router = d->router;
     x->t = t;
     x->eval = reference_eval_ctx(a, &env, d->x != NULL ? d->x->txn : NULL);
-    t = key_drop_privileges(d, a, t);
+    execute_waive(&env);
+    if (repeats_calls(d, t)) {
+        t = key_drop_privileges(a, t);
+    } else if (!d->rebuilds_unasked) {
+        env.caller = role_of_owner(d->catalog, t->owner);
+    }
     x->values = ARENA_ARRAY(a, struct expr *, t->n_columns + 1);
     x->wheres = ARENA_ARRAY(a, struct expr *, t->n_indexes + 1);
     for (size_t i = 0; i < t->n_columns; i++) {
         if (index_has_expr(t, (uint32_t)i)) {
-            TRY(analyze_index_value(d->f, &env, t, (uint32_t)i, a, &x->values[i]));
+            TRY(inspect_index_value(d->f, &env, t, (uint32_t)i, a, &x->values[i]));
             key_drop_checks(d, t, t->columns[i]->generated_sql, &x->values[i]);
+            x->values[i] = execute_check_later(&env, a, x->values[i]);
             x->has_any = true;
         }
     }
     for (size_t i = 0; i < t->n_indexes; i++) {
         const char *where = t->indexes[i]->where_sql;
         if (where != NULL && where[0] != '\0') {
-            TRY(analyze_table_expr(d->f, &env, t, where, a, &x->wheres[i]));
+            TRY(inspect_table_expr(d->f, &env, t, where, a, &x->wheres[i]));
             key_drop_checks(d, t, where, &x->wheres[i]);
+            x->wheres[i] = execute_check_later(&env, a, x->wheres[i]);
             x->has_any = true;
         }
     }
@@ -144,7 +172,8 @@ int index_rows_batch(const Sherd__V1__TableDesc *t, int usual)
 }
 
 static struct status *term_keys(const struct index_rows *x, const struct tree_reader *by,
-                                const Sherd__V1__IndexDesc *ix, struct datum *row, struct terms *out)
+                                const Sherd__V1__IndexDesc *ix, struct datum *row,
+                                struct terms *out)
 {
     bool has = true;
     TRY(index_rows_has(x, out->arena, ix, row, &has));

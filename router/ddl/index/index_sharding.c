@@ -160,7 +160,10 @@ struct status *index_refill(struct ddl *d, const Sherd__V1__TableDesc *old, Sher
     TRY(move_references(d, old, t));
     TRY(commit_table(d, t));
     if (has_rows) {
-        TRY(fill_locked(d, t, ix->index_id));
+        d->repeats_index_calls = true; /* The entries only move. */
+        struct status *st = fill_locked(d, t, ix->index_id);
+        d->repeats_index_calls = false;
+        TRY(st);
         schema_wipe(d->schema, t->id, old_id, old_id + 1);
     }
     return NULL;

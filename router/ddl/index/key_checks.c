@@ -71,10 +71,9 @@ const struct expr *key_without_checks(struct arena *a, const struct expr *e)
     return copy;
 }
 
-const Sherd__V1__TableDesc *key_drop_privileges(struct ddl *d, struct arena *a,
-                                                const Sherd__V1__TableDesc *t)
+const Sherd__V1__TableDesc *key_drop_privileges(struct arena *a, const Sherd__V1__TableDesc *t)
 {
-    if (t->index_code == NULL || !is_restored(d, t)) {
+    if (t->index_code == NULL) {
         return t;
     }
     Sherd__V1__TableDesc *unowned = ARENA_NEW(a, Sherd__V1__TableDesc);

@@ -15,7 +15,6 @@
 #include "base/scoped.h"
 #include "catalog/collation.h"
 #include "catalog/partition.h"
-#include "ddl/access/calls.h"
 #include "ddl/access/permit.h"
 #include "ddl/outlook.h"
 #include "ddl/partition/partition_progress.h"
@@ -126,7 +125,12 @@ static struct status *rebuild_locked(struct ddl *d, const Sherd__V1__TableDesc *
     TRY(move_references(d, t, fresh));
     TRY(commit_table(d, fresh));
     if (has_rows) {
-        TRY(fill_rebuilt(d, fresh, new_ids, n));
+        /* Other statements rebuild indexes that PostgreSQL would leave as they are. */
+        d->rebuilds_unasked =
+            d->permit == NULL || d->permit->node->node_case != PG_QUERY__NODE__NODE_REINDEX_STMT;
+        struct status *st = fill_rebuilt(d, fresh, new_ids, n);
+        d->rebuilds_unasked = false;
+        TRY(st);
     }
     for (int i = 0; i < n; i++) {
         if (has_rows) {
@@ -303,12 +307,6 @@ static struct status *rebuild(struct ddl *d, const Sherd__V1__TableDesc *t, uint
 {
     if (table_is_partitioned(t)) {
         return rebuild_locked(d, t, index_oid, options);
-    }
-    bool is_asked =
-        d->permit != NULL && d->permit->node->node_case == PG_QUERY__NODE__NODE_REINDEX_STMT;
-    for (size_t i = 0; is_asked && i < t->n_indexes; i++) {
-        const Sherd__V1__IndexDesc *ix = t->indexes[i];
-        TRY(is_to_rebuild(t, ix, index_oid) ? permit_index_calls(d, t, ix) : NULL);
     }
     if (index_oid == t->indexes[0]->oid) {
         return rebuild_primary(d, t, options);

@@ -113,7 +113,10 @@ struct status *vector_index_has_enough(struct ddl *d, const Sherd__V1__TableDesc
 {
     SCOPED_ARENA(a);
     struct sampling s = {.t = t, .ix = ix, .space = vector_index_space(t, ix)};
-    TRY(take_sample(d, a, &s, NULL));
+    d->repeats_index_calls = true;
+    struct status *st = take_sample(d, a, &s, NULL);
+    d->repeats_index_calls = false;
+    TRY(st);
     *out = s.rows >= VECTOR_TRAINED_ROWS_MIN;
     return NULL;
 }

@@ -309,7 +309,7 @@ struct status *inherit_copy_check(struct ddl *d, Sherd__V1__TableDesc *t,
         }
     }
     struct expr *e;
-    struct status *st = analyze_table_expr(d->f, &d->x->env, t, from->check_sql, d->a, &e);
+    struct status *st = inspect_table_expr(d->f, &d->x->env, t, from->check_sql, d->a, &e);
     if (st != NULL && (strcmp(st->sqlstate, "42703") == 0 || strcmp(st->sqlstate, "42P01") == 0)) {
         status_free(st); /* t has all columns: the name is that of the parent */
         return status_detail(status_new(UNSUPPORTED, "cannot convert whole-row table reference"),

@@ -6,7 +6,6 @@
 
 #include "analyze/analyze.h"
 #include "catalog/names.h"
-#include "ddl/access/calls.h"
 #include "ddl/rows.h"
 #include "ddl/table/constraints.h"
 #include "ddl/trigger/trigger.h"
@@ -59,7 +58,6 @@ static struct status *find_breach(struct ddl *d, const Sherd__V1__TableDesc *t, 
         bool holds = table_is_partitioned(all[i]) || is_empty_new(d, all[i]), any = false;
         TRY(holds ? NULL : checks_prove(d, all[i], sql, &holds));
         if (!holds) {
-            TRY(permit_calls_in_text(d, all[i], sql));
             TRY(query_has_rows(d, all[i],
                                arena_printf(d->a, "SELECT 1 FROM %s WHERE NOT (%s) LIMIT 1",
                                             table_ref(d, all[i]), sql),
@@ -80,7 +78,8 @@ struct status *partition_validate_rows(struct ddl *d, const Sherd__V1__TableDesc
     if (leaf != NULL) {
         return status_about_table(
             status_sql(CONSTRAINT, "23514",
-                       "partition constraint of relation \"%s\" is violated by some row", leaf->name),
+                       "partition constraint of relation \"%s\" is violated by some row",
+                       leaf->name),
             leaf, NULL, NULL);
     }
     if (rest == NULL || rest->id == t->id) {
@@ -88,12 +87,13 @@ struct status *partition_validate_rows(struct ddl *d, const Sherd__V1__TableDesc
     }
     TRY(bound_condition(&d->x->env, d->a, parent, t->partition_bound, &sql));
     TRY(find_breach(d, rest, arena_printf(d->a, "NOT (%s)", sql), &leaf));
-    return leaf == NULL ? NULL
-                        : status_about_table(status_sql(CONSTRAINT, "23514",
-                                                  "updated partition constraint for default "
-                                                  "partition \"%s\" would be violated by some row",
-                                                  leaf->name),
-                                       leaf, NULL, NULL);
+    return leaf == NULL
+               ? NULL
+               : status_about_table(status_sql(CONSTRAINT, "23514",
+                                               "updated partition constraint for default "
+                                               "partition \"%s\" would be violated by some row",
+                                               leaf->name),
+                                    leaf, NULL, NULL);
 }
 
 /* ---- joining ---- */
@@ -268,7 +268,7 @@ static struct status *refuse_referred(struct ddl *d, const Sherd__V1__TableDesc 
     if (!schema_owns(d->schema, t->id)) { /* Writers of `by` could still refer to its rows. */
         TRY(lock_referring(d, by));
     }
-    TRY(query_first_row(
+    TRY(query_first_key(
         d, by,
         arena_printf(d->a, "SELECT %s FROM %s WHERE (%s) IN (SELECT %s FROM %s) LIMIT 1", names,
                      table_ref(d, t), names, column_list(d, by, k->n_ordinals, k->ordinals),

@@ -2,12 +2,12 @@
 #include "partition.h"
 
 #include "analyze/analyze.h"
+#include "analyze/execute_right.h"
 #include "analyze/expr/collate.h"
 #include "analyze/expr/row_collation.h"
 #include "analyze/key_element.h"
 #include "base/turn.h"
 #include "catalog/names.h"
-#include "ddl/access/calls.h"
 #include "ddl/index/index_method.h"
 #include "ddl/index/index_routines.h"
 #include "ddl/literals.h"
@@ -156,7 +156,8 @@ static struct status *add_key_column(struct ddl *d, Sherd__V1__TableDesc *t,
     TRY(collation_sorts_by(&d->x->env, d->a, c->type,
                            c->collation != 0 ? c->collation : collation_over(d, t, e), &locale));
     uint32_t own = collation_over(d, t, e);
-    if (collation_equates_by(d->catalog, c->type, own) != NULL && (c->attnum != 0 || c->collation == 0)) {
+    if (collation_equates_by(d->catalog, c->type, own) != NULL &&
+        (c->attnum != 0 || c->collation == 0)) {
         if (c->attnum == 0 || (c->collation != 0 && c->collation != own) ||
             key->strategy == STRATEGY(RANGE)) {
             return status_hint(
@@ -267,7 +268,7 @@ static struct status *compute(struct ddl *d, const Sherd__V1__PartitionColumn *c
     TRY(coerce(&z, e, c->type, c->typmod, CAST_ASSIGNMENT, &e));
     struct plan plan = {.q = &q};
     TRY(run_create(d->f, &plan, d->x, &r));
-    TRY(permit_calls(d, e));
+    TRY(execute_check(&d->x->env, e));
     return expr_eval_const(&r->eval, e, out);
 }
 
@@ -308,7 +309,8 @@ static struct status *list_bound(struct new_bound *x, const PgQuery__PartitionBo
         if (child != x->level.default_child) {
             return overlaps(x, child);
         }
-        key_put_datum(&key, &(struct key_column){.type = c->type, .locale = x->level.locales[0]}, &v.d);
+        key_put_datum(&key, &(struct key_column){.type = c->type, .locale = x->level.locales[0]},
+                      &v.d);
         if (key_set_add(&seen, buf_slice(&key), NULL)) {
             add_value(x, c->type, v);
         }

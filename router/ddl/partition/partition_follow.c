@@ -1,6 +1,6 @@
 /* Partitions follow the indexes and constraints of their parent: see partition.h. */
-#include "partition.h"
 #include "ddl/binding.h"
+#include "partition.h"
 
 #include "analyze/analyze.h"
 #include "api/pb.h"
@@ -34,8 +34,8 @@ struct status *same_expression(struct ddl *d, const Sherd__V1__TableDesc *t, con
                                const char *y, bool *out)
 {
     struct expr *one, *other;
-    TRY(analyze_table_expr(d->f, &d->x->env, t, x, d->a, &one));
-    TRY(analyze_table_expr(d->f, &d->x->env, t, y, d->a, &other));
+    TRY(inspect_table_expr(d->f, &d->x->env, t, x, d->a, &one));
+    TRY(inspect_table_expr(d->f, &d->x->env, t, y, d->a, &other));
     *out = expr_equal(one, other);
     return NULL;
 }
@@ -230,13 +230,13 @@ static struct status *adapt_check(struct ddl *d, const Sherd__V1__TableDesc *par
         }
     }
     struct expr *e;
-    if (!status_consume(analyze_table_expr(d->f, &d->x->env, t, k->check_sql, d->a, &e))) {
+    if (!status_consume(inspect_table_expr(d->f, &d->x->env, t, k->check_sql, d->a, &e))) {
         return NULL;
     }
     if (has_same_column_order(parent, t)) { /* Otherwise the row would have another value. */
         TRY(expr_for_partition(d, parent, t->name, &k->check_sql));
     }
-    return analyze_table_expr(d->f, &d->x->env, t, k->check_sql, d->a, &e);
+    return inspect_table_expr(d->f, &d->x->env, t, k->check_sql, d->a, &e);
 }
 
 static struct status *follow_constraint(struct ddl *d, const Sherd__V1__TableDesc *parent,

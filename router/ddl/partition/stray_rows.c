@@ -1,6 +1,7 @@
 /* See stray_rows.h. */
 #include "stray_rows.h"
 
+#include "analyze/execute_right.h"
 #include "analyze/partition_tree.h"
 #include "base/scoped.h"
 #include "base/turn.h"
@@ -113,7 +114,9 @@ struct status *stray_rows_check(struct fiber *f, const struct plan_env *env, str
     struct snapshot_history h = {
         .f = f, .router = env->router, .arena = a, .snapshot = txn_start(txn)};
     const struct partition_tree *tree = NULL;
-    TRY(partition_tree_make(f, env, a, t, &tree));
+    struct plan_env system = *env;
+    execute_waive(&system); /* It repeats the calls that were made for the stored rows. */
+    TRY(partition_tree_make(f, &system, a, t, &tree));
     for (int i = 0; i < tree->nleaves; i++) {
         const Sherd__V1__TableDesc *leaf = tree->leaves[i]->table;
         bool has_strays = false, are_read = false;

@@ -85,7 +85,7 @@ static struct status *take_filter(struct ddl *d, const Sherd__V1__TableDesc *t,
     TRY(expr_text(d, t->name, copy, &entry->filter_sql));
     if (e->type == TYPE_UNKNOWN) {
         entry->filter_sql = arena_printf(d->a, "(%s)::boolean", entry->filter_sql);
-        TRY(analyze_table_expr(d->f, &env, t, entry->filter_sql, d->a, &e));
+        TRY(inspect_table_expr(d->f, &env, t, entry->filter_sql, d->a, &e));
     }
     TRY(literals_fix(d, t, TYPE_BOOL, &entry->filter_sql));
     struct id_token token; /* Analysis has computed the calls with constant arguments. */

@@ -9,7 +9,6 @@
 #include "constraints.h"
 
 #include "catalog/names.h"
-#include "ddl/access/calls.h"
 #include "ddl/literals.h"
 #include "ddl/trigger/event_trigger.h"
 #include "ddl/type/row_type.h"
@@ -38,7 +37,6 @@ static struct status *keep_missing(struct ddl *d, Sherd__V1__ColumnDesc *col, co
                                    bool *out_null)
 {
     struct datum v;
-    TRY(permit_calls(d, e));
     TRY(plan_constant(d->f, d->x, e, &v));
     *out_null = v.is_null;
     if (v.is_null) {
@@ -60,14 +58,12 @@ static struct status *fill_column(struct ddl *d, const Sherd__V1__TableDesc *old
                                   Sherd__V1__TableDesc *t, Sherd__V1__ColumnDesc *col,
                                   struct expr *value)
 {
-    TRY(permit_rewrite(d, t));
     TRY(ddl_events_rewrite(d, old->id, REWRITE_DEFAULT));
     if (rewrite_can_move(d, old)) {
         struct new_value v = {.ordinal = col->ordinal, .value = value};
         return rewrite_table(d, old, t, &v, 1);
     }
     bool any;
-    TRY(permit_calls(d, value));
     TRY(commit_table(d, t));
     d->has_rows = true;
     TRY(query_has_rows(
@@ -117,14 +113,13 @@ static struct status *put_last_column(struct ddl *d, const Sherd__V1__TableDesc 
     bool refuses_null = col->domain != 0 && domain_refuses_null(d->catalog, col->domain);
     refuses_null |= col->not_null;
     struct expr *null = expr_const(d->a, col->type, DATUM_NULL), *checked = null;
-    TRY(col->domain != 0 ? domain_value(d->f, &d->x->env, d->a, col->domain, null, &checked) : NULL);
+    TRY(col->domain != 0 ? domain_value(d->f, &d->x->env, d->a, col->domain, null, &checked)
+                         : NULL);
     if ((refuses_null || checked != null) && is_null) {
-        TRY(query_has_rows(d, NULL,
-                           arena_printf(d->a, "SELECT 1 FROM ONLY %s LIMIT 1", table_ref(d, t)),
-                           &any));
+        TRY(query_has_rows(
+            d, NULL, arena_printf(d->a, "SELECT 1 FROM ONLY %s LIMIT 1", table_ref(d, t)), &any));
     }
     if (any && !refuses_null) { /* A CHECK of the domain may reject NULL. */
-        TRY(permit_calls(d, checked));
         return plan_constant(d->f, d->x, checked, &(struct datum){0});
     }
     return any ? has_nulls(t, col->name) : NULL;

@@ -8,7 +8,6 @@
 #include "retype_dependents.h"
 
 #include "analyze/uses.h"
-#include "ddl/access/calls.h"
 #include "ddl/literals.h"
 #include "ddl/partition/inherit.h"
 #include "ddl/partition/partition.h"
@@ -55,7 +54,6 @@ static struct status *recompute(struct ddl *d, const Sherd__V1__TableDesc *old, 
     TRY(literals_fix(d, t, c->type, &c->generated_sql));
     TRY(column_generated_expr(d, t, c, &value.value));
     TRY(find_constraints(d, old, c->ordinal, out_users));
-    TRY(permit_rewrite(d, t));
     TRY(ddl_events_rewrite(d, old->id, REWRITE_DEFAULT));
     return rewrite_table(d, old, t, &value, 1);
 }

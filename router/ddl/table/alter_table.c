@@ -2,7 +2,6 @@
  * transaction, in the strongest mode that any of them needs (lock.c). */
 #include "alter.h"
 #include "constraints.h"
-#include "ddl/access/calls.h"
 #include "ttl.h"
 
 #include "analyze/analyze.h"
@@ -165,7 +164,6 @@ struct status *validate_constraint(struct ddl *d, const Sherd__V1__TableDesc *t,
     bool any = false;
     struct status *st;
     if (k->kind == SHERD__V1__CONSTRAINT_KIND__CONSTRAINT_CHECK) {
-        TRY(permit_calls_in_text(d, t, k->check_sql));
         st = query_has_rows(d, t,
                             arena_printf(d->a, "SELECT 1 FROM %s WHERE NOT (%s) LIMIT 1",
                                          table_alone(d, t), k->check_sql),
@@ -181,7 +179,7 @@ struct status *validate_constraint(struct ddl *d, const Sherd__V1__TableDesc *t,
         const Sherd__V1__TableDesc *ref = catalog_table_by_id(d->catalog, k->ref_table_id);
         char *key = NULL;
         st = ref == NULL ? status_new(CONFLICT, "the referenced table is gone")
-                         : query_first_row(d, t, null_match(d, t, ref, k), &any, &key);
+                         : query_first_key(d, t, null_match(d, t, ref, k), &any, &key);
         if (st == NULL && !any && k->match_full && k->n_ordinals > 1) {
             st = query_has_rows(d, t, null_mixture(d, t, k), &any);
             if (st == NULL && any) {
@@ -308,7 +306,7 @@ struct status *alter_add_constraint(struct ddl *d, const Sherd__V1__TableDesc *o
     const Sherd__V1__ConstraintDesc *k = t->constraints[t->n_constraints - 1];
     if (k->kind == SHERD__V1__CONSTRAINT_KIND__CONSTRAINT_CHECK) {
         struct expr *e;
-        TRY(analyze_table_expr(d->f, &d->x->env, t, k->check_sql, d->a, &e));
+        TRY(inspect_table_expr(d->f, &d->x->env, t, k->check_sql, d->a, &e));
         if (e->type != TYPE_BOOL) {
             return status_sql(INVALID, "42804",
                               "argument of CHECK must be type boolean, not type %s",

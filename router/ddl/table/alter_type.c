@@ -6,20 +6,20 @@
  * validated again (retype_dependents.h).
  */
 #include "alter.h"
-#include "ddl/type/collations.h"
 #include "catalog/names.h"
 #include "ddl/trigger/event_trigger.h"
+#include "ddl/type/collations.h"
 #include "ddl/type/row_type.h"
 #include "ddl/type/type.h"
 
+#include "analyze/execute_right.h"
+#include "analyze/expr/user_operators.h"
 #include "constraints.h"
-#include "ddl/access/calls.h"
 #include "ddl/index/index_method.h"
 #include "ddl/partition/inherit.h"
 #include "ddl/partition/partition.h"
 #include "retype_dependents.h"
 #include "router_internal.h"
-#include "analyze/expr/user_operators.h"
 
 static struct status *new_value_expr(struct ddl *d, const Sherd__V1__TableDesc *old,
                                      const Sherd__V1__ColumnDesc *was,
@@ -29,7 +29,8 @@ static struct status *new_value_expr(struct ddl *d, const Sherd__V1__TableDesc *
     struct expr *e;
     if (using == NULL) {
         e = expr_column(d->a, was->type, was->typmod, (int)was->ordinal);
-        if (was->type != col->type && !can_cast(&d->x->env, was->type, col->type, CAST_ASSIGNMENT)) {
+        if (was->type != col->type &&
+            !can_cast(&d->x->env, was->type, col->type, CAST_ASSIGNMENT)) {
             const char *type = type_shown(d->a, d->x->env.io, col->type, col->typmod);
             struct status *st = status_sql(
                 INVALID, "42804", "column \"%s\" cannot be cast automatically to type %s",
@@ -50,7 +51,8 @@ static struct status *new_value_expr(struct ddl *d, const Sherd__V1__TableDesc *
                                "You might need to add an explicit cast.");
         }
     }
-    TRY(expr_cast(d->a, d->x->env.io, e, col->type, col->typmod, CAST_ASSIGNMENT, out));
+    TRY(execute_cast(&d->x->env, d->a, d->x->env.io, e, col->type, col->typmod, CAST_ASSIGNMENT,
+                     out));
     bool is_judged = col->domain == 0 || (col->domain == was->domain && using == NULL);
     return is_judged ? NULL : domain_value(d->f, &d->x->env, d->a, col->domain, *out, out);
 }
@@ -139,7 +141,6 @@ struct retyping {
     int nvalues;
     struct dependency_list users; /* of the changed columns */
     bool is_changed;
-    bool converts; /* some value changes by more than a binary-coercible cast */
 };
 
 static bool is_same_type(const Sherd__V1__ColumnDesc *x, const Sherd__V1__ColumnDesc *y)
@@ -179,11 +180,13 @@ static struct status *retype_column(struct ddl *d, struct retyping *r,
     TRY(retype_sequence(d, col));
     col->storage = col->compression = 0;
     r->is_changed = true;
-    r->converts |= !is_same_value(d, is_binary_cast(value) ? value->args[0] : value, col->ordinal);
+    bool is_relabeled =
+        is_same_value(d, is_binary_cast(value) ? value->args[0] : value, col->ordinal);
     if (!is_same_value(d, value, col->ordinal) ||
         !columns_equate_alike(d, r->old->columns[col->ordinal], col)) { /* Its keys change. */
         col->has_missing = false;
-        r->values[r->nvalues++] = (struct new_value){.ordinal = col->ordinal, .value = value};
+        r->values[r->nvalues++] = (struct new_value){
+            .ordinal = col->ordinal, .is_relabeled = is_relabeled, .value = value};
     }
     return NULL;
 }
@@ -214,7 +217,6 @@ static struct status *retype_table(struct ddl *d, struct retyping *r,
                        cmds[0]->name),
             "Add a column, copy the values by UPDATE, and drop the old one.");
     }
-    TRY(r->converts ? permit_rewrite(d, r->t) : NULL);
     *io_written = true;
     TRY(ddl_events_rewrite(d, r->old->id, REWRITE_COLUMN));
     return rewrite_table(d, r->old, r->t, r->values, r->nvalues);

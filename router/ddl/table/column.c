@@ -3,20 +3,21 @@
  * sequence, generation expression. What its definition says about keys, checks and foreign keys is
  * left to constraint_from_def().
  */
+#include "analyze/execute_right.h"
 #include "constraints.h"
 #include "ddl/ddl.h"
 #include "ddl/literals.h"
 
 #include "ddl/type/collations.h"
-#include "router_internal.h"
 #include "ddl/type/type.h"
+#include "router_internal.h"
 
 #include "alter.h"
+#include "analyze/expr/user_operators.h"
 #include "analyze/parse/new_words.h"
+#include "analyze/view.h"
 #include "base/check.h"
 #include "tuning.h"
-#include "analyze/expr/user_operators.h"
-#include "analyze/view.h"
 
 #include <stdio.h>
 #include <strings.h>
@@ -416,8 +417,8 @@ static struct status *assignable(struct ddl *d, const Sherd__V1__ColumnDesc *c, 
             "You will need to rewrite or cast the expression.");
     }
     struct type_io io = catalog_io(&d->x->env);
-    TRY(expr_cast(d->a, stored_literal_io(&d->x->env, d->a, &io, c->type), e, c->type,
-                  c->typmod, CAST_ASSIGNMENT, out));
+    TRY(execute_cast(&d->x->env, d->a, stored_literal_io(&d->x->env, d->a, &io, c->type), e,
+                     c->type, c->typmod, CAST_ASSIGNMENT, out));
     return c->domain != 0 ? domain_value(d->f, &d->x->env, d->a, c->domain, *out, out) : NULL;
 }
 
@@ -425,7 +426,7 @@ struct status *column_default_expr(struct ddl *d, const Sherd__V1__TableDesc *t,
                                    const Sherd__V1__ColumnDesc *c, struct expr **out)
 {
     struct expr *e;
-    TRY(analyze_table_expr(d->f, &d->x->env, t, c->default_sql, d->a, &e));
+    TRY(inspect_table_expr(d->f, &d->x->env, t, c->default_sql, d->a, &e));
     TRY(refuse_columns(e));
     return assignable(d, c, e, out);
 }
@@ -437,7 +438,7 @@ struct status *column_generated_expr(struct ddl *d, const Sherd__V1__TableDesc *
 {
     bool *used;
     struct expr *e;
-    TRY(analyze_table_expr(d->f, &d->x->env, t, c->generated_sql, d->a, &e));
+    TRY(inspect_table_expr(d->f, &d->x->env, t, c->generated_sql, d->a, &e));
     TRY(expr_columns(d, t, c->generated_sql, &used));
     for (size_t i = 0; i < t->n_columns; i++) {
         if (used[i] && column_is_generated(t->columns[i])) {

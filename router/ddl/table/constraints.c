@@ -263,11 +263,11 @@ struct status *checks_prove(struct ddl *d, const Sherd__V1__TableDesc *t, const 
     for (size_t i = 0; i < t->n_constraints; i++) {
         const Sherd__V1__ConstraintDesc *k = t->constraints[i];
         if (k->ref_table_id == 0 && k->validated) {
-            TRY(analyze_table_expr(d->f, &d->x->env, t, k->check_sql, d->a, &known[n]));
+            TRY(inspect_table_expr(d->f, &d->x->env, t, k->check_sql, d->a, &known[n]));
             n += is_never_null(t, known[n]);
         }
     }
-    TRY(analyze_table_expr(d->f, &d->x->env, t, sql, d->a, &wanted));
+    TRY(inspect_table_expr(d->f, &d->x->env, t, sql, d->a, &wanted));
     *out = conditions_imply(n, known, wanted, NULL);
     return NULL;
 }
@@ -319,18 +319,18 @@ struct status *check_no_duplicates(struct ddl *d, const Sherd__V1__TableDesc *t,
     buf_put_u8(&where, 0);
     bool any = false;
     char *key = NULL;
-    struct status *st = query_first_row(
+    struct status *st = query_first_key(
         d, t,
         arena_printf(d->a, "SELECT %s FROM ONLY %s%s GROUP BY %s HAVING count(*) > 1",
                      (char *)quoted_names.data, table_ref(d, t), (char *)where.data,
                      (char *)quoted_names.data),
         &any, &key);
     if (st == NULL && any) {
-        st =
-            status_about_table(status_detail(status_sql(CONSTRAINT, "23505",
-                                                  "could not create unique index \"%s\"", ix->name),
-                                       "Key (%s)=(%s) is duplicated.", (char *)names.data, key),
-                         t, NULL, ix->name);
+        st = status_about_table(
+            status_detail(
+                status_sql(CONSTRAINT, "23505", "could not create unique index \"%s\"", ix->name),
+                "Key (%s)=(%s) is duplicated.", (char *)names.data, key),
+            t, NULL, ix->name);
     }
     buf_deinit(&names);
     buf_deinit(&quoted_names);

@@ -587,7 +587,7 @@ static struct status *check_expressions(struct ddl *d, const Sherd__V1__TableDes
     }
     for (size_t i = 0; i < t->n_constraints; i++) {
         if (t->constraints[i]->kind == SHERD__V1__CONSTRAINT_KIND__CONSTRAINT_CHECK) {
-            TRY(analyze_table_expr(d->f, &d->x->env, t, t->constraints[i]->check_sql, d->a, &e));
+            TRY(inspect_table_expr(d->f, &d->x->env, t, t->constraints[i]->check_sql, d->a, &e));
             if (e->type != TYPE_BOOL) {
                 return status_sql(INVALID, "42804",
                                   "argument of CHECK must be type boolean, not type %s",

@@ -246,7 +246,7 @@ static struct status *check_receivers_of(struct fill_check *x, const Sherd__V1__
         const char *sql = arena_printf(
             d->a, "SELECT tableoid FROM %s WHERE (%s) AND tableoid > '%u' ORDER BY 1 LIMIT 1",
             table_ref(d, rest), bounds != NULL ? bounds : "true", id);
-        TRY(query_first_row(d, NULL, sql, &is_found, &next));
+        TRY(query_first_key(d, NULL, sql, &is_found, &next));
         if (!is_found) {
             return NULL;
         }

@@ -126,11 +126,11 @@ struct status *retype_default(struct ddl *d, const Sherd__V1__TableDesc *old,
     if (!is_generated && !column->has_default) {
         return NULL;
     }
-    TRY(analyze_table_expr(d->f, &d->x->env, old, *sql, d->a, &e));
+    TRY(inspect_table_expr(d->f, &d->x->env, old, *sql, d->a, &e));
     if (e->type == TYPE_UNKNOWN && was->type != column->type) {
         struct print_form form = {.type = was->type, .typmod = was->typmod};
         TRY(spell_out_casts(d, old, fresh, form, sql));
-        TRY(analyze_table_expr(d->f, &d->x->env, old, *sql, d->a, &e));
+        TRY(inspect_table_expr(d->f, &d->x->env, old, *sql, d->a, &e));
     }
     if (e->type != column->type && !cast_exists(e->type, column->type, CAST_ASSIGNMENT)) {
         return status_sql(INVALID, "42804",
@@ -182,7 +182,7 @@ static struct status *rebind(void *ctx, const struct definition *def)
     if (change == COLUMN_OTHER_TYPE) {
         TRY(spell_out_casts(d, r->old, r->fresh, (struct print_form){.type = def->type}, def->sql));
     }
-    TRY(analyze_table_expr(d->f, &d->x->env, r->fresh, *def->sql, d->a, &e));
+    TRY(inspect_table_expr(d->f, &d->x->env, r->fresh, *def->sql, d->a, &e));
     if (def->owner.class == OBJECT_STATISTICS) {
         return NULL;
     }

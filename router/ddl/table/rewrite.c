@@ -10,7 +10,7 @@
  * they are changed in place, by the transaction itself.
  */
 #include "alter.h"
-#include "ddl/access/calls.h"
+#include "analyze/execute_right.h"
 #include "ddl/copy/move_plan.h"
 #include "ddl/publication/publication.h"
 #include "ddl/rows.h"
@@ -115,10 +115,11 @@ static struct status *check_not_null(const Sherd__V1__TableDesc *t, const struct
 {
     for (size_t i = 0; i < t->n_columns; i++) {
         if (row[i].is_null && t->columns[i]->not_null && !t->columns[i]->dropped) {
-            return status_about_table(status_sql(CONSTRAINT, "23502",
-                                           "column \"%s\" of relation \"%s\" contains null values",
-                                           t->columns[i]->name, t->name),
-                                t, t->columns[i]->name, NULL);
+            return status_about_table(
+                status_sql(CONSTRAINT, "23502",
+                           "column \"%s\" of relation \"%s\" contains null values",
+                           t->columns[i]->name, t->name),
+                t, t->columns[i]->name, NULL);
         }
     }
     return NULL;
@@ -305,8 +306,12 @@ struct status *rewrite_table(struct ddl *d, const Sherd__V1__TableDesc *t,
                              Sherd__V1__TableDesc *fresh, const struct new_value *values, int n)
 {
     bool is_empty = false;
+    bool keeps_values = true;
     for (int i = 0; i < n; i++) {
-        TRY(values[i].value != NULL ? permit_calls(d, values[i].value) : NULL);
+        if (values[i].value != NULL) {
+            TRY(execute_check(&d->x->env, values[i].value));
+            keeps_values &= values[i].is_relabeled;
+        }
     }
     TRY(move_keys(d, t, fresh, &is_empty));
     TRY(forget_statistics(d, t, values, n));
@@ -327,7 +332,10 @@ struct status *rewrite_table(struct ddl *d, const Sherd__V1__TableDesc *t,
         d->has_rows = true;
     }
     w.counts_growth = n > 0 && fill.own == NULL && txn_has_quota(d->x->txn);
-    TRY(fill_indexes(d, &fill));
+    d->repeats_index_calls = keeps_values;
+    struct status *filled = fill_indexes(d, &fill);
+    d->repeats_index_calls = false;
+    TRY(filled);
     TRY(row_trail_end_rekeying(&w.rekeying));
     return fill.own == NULL ? schema_settle(d->f, d->schema) : NULL;
 }

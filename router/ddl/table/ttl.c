@@ -144,7 +144,7 @@ static struct status *check_expiry(struct ddl *d, struct catalog *c, const Sherd
     struct expr *e = NULL;
     env.literals = calls != NULL ? calls : &ignored;
     env.literals->binds_calls = true;
-    struct status *st = analyze_table_expr(d->f, &env, t, sql, d->a, &e);
+    struct status *st = inspect_table_expr(d->f, &env, t, sql, d->a, &e);
     if (st != NULL) {
         st->position = 0;
         return status_wrap(st, "%s", name);

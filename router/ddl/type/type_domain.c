@@ -11,7 +11,6 @@
 #include "catalog/domain_not_null.h"
 #include "catalog/names.h"
 #include "collations.h"
-#include "ddl/access/calls.h"
 #include "ddl/literals.h"
 #include "ddl/table/alter.h"
 #include "router_internal.h"
@@ -200,9 +199,6 @@ static struct status *judge_rows(struct ddl *d, const Sherd__V1__TypeDesc *t,
     const Sherd__V1__TableDesc **tables;
     TRY(type_tables(d, t, &tables, &n));
     TRY(row_type_refuse_stored(d, t->id));
-    if (k != NULL && n > 0) {
-        TRY(permit_calls_in_text(d, domain_as_table(d->a, t->base_type, t->typmod), k->check_sql));
-    }
     const char *sql = k != NULL ? arena_printf(d->a, "NOT (%s)", k->check_sql) : "value IS NULL";
     for (int i = 0; i < n; i++) {
         /* A materialized view that has not been populated cannot be read. */
@@ -214,10 +210,10 @@ static struct status *judge_rows(struct ddl *d, const Sherd__V1__TypeDesc *t,
                 TRY(has_value(d, tables[i], col, sql, &any));
             }
             if (any) {
-                struct status *st =
-                    status_sql(CONSTRAINT, k != NULL ? "23514" : "23502",
-                               "column \"%s\" of table \"%s\" contains %s", col->name, tables[i]->name,
-                               k != NULL ? "values that violate the new constraint" : "null values");
+                struct status *st = status_sql(
+                    CONSTRAINT, k != NULL ? "23514" : "23502",
+                    "column \"%s\" of table \"%s\" contains %s", col->name, tables[i]->name,
+                    k != NULL ? "values that violate the new constraint" : "null values");
                 return status_about_table(st, tables[i], col->name, NULL);
             }
         }

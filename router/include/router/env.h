@@ -88,6 +88,7 @@ struct plan_env {
     struct router *router;
     struct catalog *catalog;
     uint32_t database_id;
+    uint32_t caller; /* who needs EXECUTE while `role` is 0: see analyze/execute_right.h */
     struct slice user;
     uint32_t role;          /* whose privileges and policies count; 0: a superuser, or the system */
     bool refuses_policies;  /* row_security is off: an error instead of fewer rows */

@@ -46,7 +46,7 @@ const void *parsed_node(const struct parsed *p, int i);
 struct status *plan_arguments(struct fiber *f, const struct exec *x, const struct parsed *p,
                               const void *execute, const void *prepare, const type_oid *types,
                               struct datum *out) STATUS_MUST_CHECK;
-/* The value of an expression without columns, parameters and sub-selects, in x->arena. */
+/* The value of an expression without columns, parameters and sub-selects, in x->arena. Checks EXECUTE. */
 struct status *plan_constant(struct fiber *f, const struct exec *x, const struct expr *e,
                              struct datum *out) STATUS_MUST_CHECK;
 /* PREPARE: the types that it declares; 0 = to be inferred. They live in the arena. */
@@ -54,8 +54,12 @@ struct status *plan_declared(struct fiber *f, const struct plan_env *env, const 
                              int i, struct arena *a, const type_oid **out,
                              int *out_n) STATUS_MUST_CHECK;
 /* An expression of a descriptor (DEFAULT, CHECK) over the table's columns (EXPR_COLUMN index =
- * ordinal). */
+ * ordinal). EXECUTE is checked now, or with the plan if one is being made. */
 struct status *analyze_table_expr(struct fiber *f, const struct plan_env *env,
+                                  const Sherd__V1__TableDesc *table, const char *sql,
+                                  struct arena *a, struct expr **out) STATUS_MUST_CHECK;
+/* The same without the check, for an expression that is not evaluated, or is checked when it is. */
+struct status *inspect_table_expr(struct fiber *f, const struct plan_env *env,
                                   const Sherd__V1__TableDesc *table, const char *sql,
                                   struct arena *a, struct expr **out) STATUS_MUST_CHECK;
 
