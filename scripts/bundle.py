@@ -116,7 +116,8 @@ def main() -> None:
             programs = (arguments.build / part for part in ("bin/sherdd", "bin/sherd", "lib/libsherd.so"))
             # ldd finds the system's libgeos for this copy of libgeos_c, and both have the same source.
             libraries = libraries_of(*programs, arguments.build / "lib/sherd/spatial/libgeos_c.so.1")
-            library_sources.pack(notices.packages_of(libraries.values()), out / f"sherd-{version}-library-sources.tar")
+            new_geos = list((ROOT / "build/geos" / platform.machine()).glob("*.orig.tar.*"))
+            library_sources.pack(notices.packages_of(libraries.values()), new_geos, out / f"sherd-{version}-library-sources.tar")
 
 
 if __name__ == "__main__":

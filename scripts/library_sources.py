@@ -26,7 +26,7 @@ def source_lines() -> set[str]:
     return {f"deb-src {line} main\n" for line in targets.splitlines() if re.search(rf" ({codename}|(old)*stable)(-\w+)*$", line)}
 
 
-def pack(packages: list[notices.Package], target: pathlib.Path) -> None:
+def pack(packages: list[notices.Package], other_sources: list[pathlib.Path], target: pathlib.Path) -> None:
     """Warns and makes no archive if a source is missing: the packages are still good for one's own use."""
     names = [package.name for package in packages
              if package.source not in NOT_UNDER_THE_LGPL and re.search(r"LGPL|(Lesser|Library)\s+General", package.notice())]
@@ -55,4 +55,6 @@ def pack(packages: list[notices.Package], target: pathlib.Path) -> None:
             return
         with tarfile.open(target, "w") as archive:
             archive.add(work / "sources", target.stem)
+            for file in other_sources:
+                archive.add(file, f"{target.stem}/{file.name}")
     print(target)

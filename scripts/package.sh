@@ -9,6 +9,8 @@ case "$*" in
 esac
 grep -qx VERSION_CODENAME=bookworm /etc/os-release ||
     echo "warning: packages built here need this system's C library or a newer one. Build releases on Debian 12." >&2
+scripts/install-packages.sh
+cmake/spatial/geos.sh --compile
 scripts/build.sh release
 cpack --config build/release/CPackConfig.cmake
 if [ "$*" != --deb ]; then

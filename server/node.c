@@ -43,6 +43,7 @@
 #include "replication/homes.h"
 #include "replication/witness.h"
 #include "router/history.h"
+#include "sql/spatial/versions.h"
 #include "verdict/verdict.h"
 #include "witness.h"
 
@@ -436,6 +437,15 @@ static bool is_eager(void)
     return getenv("SHERD_EAGER_LOAD") != NULL;
 }
 
+/* The key changes only in an empty cluster: at its creation, and when it becomes a standby. */
+static void geos_changed(struct meta_listener *l, struct slice key, struct slice value, bool deleted)
+{
+    (void)l;
+    (void)key;
+    (void)value;
+    spatial_geos_follow_cluster(!deleted);
+}
+
 static struct status *start_metadata(struct fiber *f, struct node *n)
 {
     const struct config *c = n->config;
@@ -468,6 +478,9 @@ static struct status *start_metadata(struct fiber *f, struct node *n)
         timestamp_relay_make_eager();
     }
     n->meta = meta_client_create(n->rpc, seeds, count);
+    n->geos_listener =
+        (struct meta_listener){.prefix = slice_str(SPATIAL_GEOS_NEW_KEY), .changed = geos_changed};
+    meta_listen(n->meta, &n->geos_listener);
     meta_seat_follow(n->seat, n->meta);
     links_follow(n->links, n->meta);
     node_loops_add_metadata(f, &n->loops, n->meta);
@@ -673,6 +686,9 @@ void node_stop(struct fiber *f, struct node *n)
     verdict_stop(f, n);
     node_loops_stop_metadata(f, &n->loops);
     links_unfollow(n->links);
+    if (n->meta != NULL) {
+        meta_unlisten(&n->geos_listener);
+    }
     meta_client_destroy(f, n->meta);
     n->meta = NULL;
     if (n->host != NULL) {

@@ -78,6 +78,7 @@ struct node {
     bool has_failed_reload;       /* The last SIGHUP has left the old configuration in force. */
     bool has_moved;               /* It was registered at another address before this start. */
     uint64_t process;             /* A random number that identifies this start; never 0. */
+    struct meta_listener geos_listener;
 };
 
 /* Brings all roles up. Errors name the thing and the remedy; what was started stays for

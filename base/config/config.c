@@ -147,6 +147,7 @@ static const struct conf_key sql_keys[] = {
     STRING("password_file", password_file, PATH_BYTES),
     STRING("socket_dir", socket_dir, 80),
     STRING("grids_dir", grids_dir, PATH_BYTES),
+    STRING("geos_version", geos_version, PATH_BYTES),
     CONF_PARSED_BY("access", config_rules_parse),
     CONF_PARSED_BY("proxies", config_proxies_parse),
     CONF_END,
@@ -838,6 +839,7 @@ void config_free(struct config *cfg)
     config_audit_destroy(cfg->audit);
     mem_free(cfg->socket_dir);
     mem_free(cfg->grids_dir);
+    mem_free(cfg->geos_version);
     mem_free(cfg->http_names);
     mem_free(cfg->tls_dir);
     mem_free(cfg->crl_file);

@@ -18,6 +18,15 @@ foreach(name libgeos.so.3.11.1 libgeos_c.so.1 libproj.so.25)
   list(APPEND SHERD_SPATIAL_ORIGINALS ${original})
 endforeach()
 
+# The GEOS of new clusters. The server is compiled against the older header, whose functions this version has too.
+if(NOT CMAKE_CROSSCOMPILING)
+  execute_process(COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/geos.sh COMMAND_ERROR_IS_FATAL ANY)
+  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS geos.sh)
+endif()
+set(SHERD_NEW_GEOS ${CMAKE_SOURCE_DIR}/build/geos/${CMAKE_SYSTEM_PROCESSOR})
+file(GLOB new_geos ${SHERD_NEW_GEOS}/libgeos*)
+file(COPY ${new_geos} DESTINATION ${SHERD_SPATIAL_LIBRARIES})
+
 # The files are named, because a further grid in the system's folder would change results. Debian's three Swiss grids, of 10 MB,
 # are left out: proj.db spells their names differently, so PROJ never finds them.
 set(data proj.db proj.ini BETA2007.gsb egm96_15.gtx ntf_r93.gsb nzgd2kgrid0005.gsb
@@ -53,4 +62,4 @@ target_include_directories(sherd_ext_proj SYSTEM INTERFACE ${top}/include)
 target_link_libraries(sherd_ext_proj INTERFACE ${SHERD_SPATIAL_LIBRARIES}/libproj.so.25
   -Wl,--push-state,--no-as-needed absent_tiff absent_curl-gnutls -Wl,--pop-state)
 
-return(PROPAGATE SHERD_SPATIAL_LIBRARIES SHERD_PROJ_DATA SHERD_PROJ_FILES SHERD_SPATIAL_ORIGINALS)
+return(PROPAGATE SHERD_SPATIAL_LIBRARIES SHERD_PROJ_DATA SHERD_PROJ_FILES SHERD_SPATIAL_ORIGINALS SHERD_NEW_GEOS)

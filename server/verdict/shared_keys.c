@@ -20,7 +20,7 @@
 #include <sys/stat.h>
 
 enum {
-    KEYS_MAX = 12,
+    KEYS_MAX = 13,
     ITERATIONS = 4096, /* as in the stored verifiers of passwords, which are no easier to reverse */
 };
 
@@ -197,6 +197,7 @@ void shared_keys_report(const struct shared_keys *k, const struct config *c, str
     }
     if (c->role_router || c->role_shard) {
         add(out, a, "sql.grids_dir", spatial_grids_fingerprint());
+        add(out, a, "sql.geos_version", c->geos_version != NULL ? c->geos_version : "");
     }
     if (c->role_metadata) {
         add(out, a, "cluster.replace_after", arena_printf(a, "%us", c->replace_after_s));

@@ -17,7 +17,7 @@
 #include <unistd.h>
 #include <xxhash.h>
 
-#define VERSIONS "GEOS " SPATIAL_GEOS_VERSION " and PROJ " SPATIAL_PROJ_VERSION
+#define VERSIONS(geos) "GEOS " geos " and PROJ " SPATIAL_PROJ_VERSION
 
 struct data_file {
     const char *name;
@@ -28,10 +28,11 @@ static const struct data_file own_files[] = {PROJ_FILES};
 enum { OWN_COUNT = sizeof(own_files) / sizeof(*own_files), DECIMAL = 10 };
 
 static struct {
-    const char *folder, *fingerprint, *versions;
+    const char *folder, *fingerprint;
+    const char *versions[2]; /* with the older and with the newer GEOS */
     struct data_file *v;
     size_t n;
-} added = {.fingerprint = "", .versions = VERSIONS};
+} added = {.fingerprint = "", .versions = {VERSIONS(SPATIAL_GEOS_OLD), VERSIONS(SPATIAL_GEOS_NEW)}};
 
 static void add(const char *name, off_t size)
 {
@@ -96,7 +97,9 @@ struct status *spatial_grids_add(const char *folder)
     free((void *)entries);
     if (added.n > 0) {
         added.fingerprint = mem_printf("grids %016" PRIx64, hash);
-        added.versions = mem_printf(VERSIONS " (%s)", added.fingerprint);
+        for (int i = 0; i < 2; i++) {
+            added.versions[i] = mem_printf("%s (%s)", added.versions[i], added.fingerprint);
+        }
     }
     return st;
 }
@@ -108,7 +111,7 @@ const char *spatial_grids_fingerprint(void)
 
 const char *spatial_library_versions(void)
 {
-    return added.versions;
+    return added.versions[spatial_geos_is_new()];
 }
 
 const char *spatial_grids_folder(void)

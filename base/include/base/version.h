@@ -155,7 +155,8 @@
     X(BLOCKLIST, 11, "blocking a statement that has crashed a node")                               \
     X(PUBLICATION_VERSIONS, 11, "noticing that a source's publication was altered") \
     X(EXTENSION_PACKAGES, 11, "adding an extension, or a member to one") \
-    X(TOMBSTONES, 11, "deleting the definitions of a dropped database in batches")
+    X(TOMBSTONES, 11, "deleting the definitions of a dropped database in batches") \
+    X(NEW_GEOS, 11, "a cluster that begins with GEOS 3.13")
 
 enum version_feature {
 #define X(name, version, text) FEATURE_##name,

@@ -205,7 +205,10 @@
       DECODED, HOLDS, COPIED("extension member", WITH_DATABASE), COPIED, DEFINITION, ALLOWS, DELETED, KEPT) \
     /* A dropped database whose keys are still being deleted: metadata/tombstones.h */ \
     X(TOMBSTONE, "deaddb/", "<u32 id>", BYTES("empty"), CLUSTER, \
-      WATCHED, STANDBY, OMITTED, OMITTED, DEFINITION, WAITS, EXPIRES, KEPT)
+      WATCHED, STANDBY, OMITTED, OMITTED, DEFINITION, WAITS, EXPIRES, KEPT) \
+    /* The GEOS that the cluster was created with: sql/spatial/versions.h */ \
+    X(GEOS, "geos/", "<version>", BYTES("1"), CLUSTER, \
+      WATCHED, STANDBY, OMITTED, OMITTED, COPIED, ALLOWS, STAYS, KEPT)
 /* clang-format on */
 
 enum key_kind {

@@ -12,6 +12,7 @@
 #include "calls.h"
 #include "functions/funcs.h"
 #include "spatial/grids.h"
+#include "sql/spatial/versions.h"
 #include "wire.h"
 
 #include <fcntl.h>
@@ -179,7 +180,10 @@ void spatial_worker_main(char *const *arguments)
     (void)setrlimit(RLIMIT_CORE, &(struct rlimit){0, 0});
     (void)signal(SIGSEGV, SIG_DFL); /* A sanitizer would report a crash of GEOS as one of ours. */
     attract_oom_killer();
-    spatial_grids_inherit(arguments);
+    if (arguments[0] == NULL || status_consume(spatial_geos_configure(arguments[0]))) {
+        _exit(1);
+    }
+    spatial_grids_inherit(arguments + 1);
     pthread_t thread;
     if (pthread_create(&thread, NULL, exit_with_server, NULL) != 0) {
         _exit(1);

@@ -2,8 +2,12 @@
 """Compares sherd with PostGIS (README.md). Needs root, because PostgreSQL runs as the user postgres."""
 import argparse
 import contextlib
+import os
 import pathlib
+import shutil
 import sys
+import tempfile
+from unittest import mock
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "integration"))
 
@@ -11,7 +15,7 @@ import calls  # noqa: E402
 import refusals  # noqa: E402
 import scripts  # noqa: E402
 import searches  # noqa: E402
-from cluster import Cluster  # noqa: E402
+from cluster import BIN, Cluster  # noqa: E402
 from postgres import Postgres, report_difference  # noqa: E402
 from wire import Wire  # noqa: E402
 
@@ -23,6 +27,18 @@ def connect(stack, address, start):
     wire = Wire(int(port), database=database or "sherd", timeout=120)
     wire.rows("create extension if not exists postgis; drop schema if exists script cascade")
     return wire
+
+
+@contextlib.contextmanager
+def postgis_like(sherd):
+    """A PostGIS that uses the same GEOS. It gets a copy, because its user may be unable to read the build."""
+    version, _, interface = sherd.rows("select postgis_geos_version()")[0][0].partition("-CAPI-")
+    files = [pathlib.Path(BIN, "../lib/sherd/spatial", name) for name in (f"libgeos.so.{version}", f"libgeos_c.so.{interface}")]
+    with tempfile.TemporaryDirectory() as folder:
+        os.chmod(folder, 0o755)
+        copies = [] if version == "3.11.1" else [shutil.copy(file, folder) for file in files]
+        with mock.patch.dict(os.environ, LD_PRELOAD=":".join(copies)), Postgres(["jit = off"]) as pg:
+            yield pg
 
 
 def main():
@@ -38,7 +54,8 @@ def main():
     args = parser.parse_args()
     wrong = 0
     with contextlib.ExitStack() as stack:
-        servers = connect(stack, args.sherd, lambda: Cluster(1)), connect(stack, args.postgis, lambda: Postgres(["jit = off"]))
+        sherd = connect(stack, args.sherd, lambda: Cluster(1))
+        servers = sherd, connect(stack, args.postgis, lambda: postgis_like(sherd))
         for part in args.parts or PARTS:
             wrong += sum(report_difference(report, "", is_defect=True) for report in PARTS[part].compare(servers, args))
     print(f"{wrong} differences")

@@ -10,7 +10,8 @@ import struct
 import sys
 import threading
 
-from server import Server, await_that, expect, run_cases
+from server import SHERDD, Server, await_that, expect, run_cases
+from sites import Pair
 from limits.test_survival import run, sqlstate
 from operations.test_security import fails
 
@@ -20,6 +21,9 @@ NODING = "ST_NPoints(ST_UnaryUnion(g)) > 0"
 UNINTERRUPTIBLE = "ST_HausdorffDistance(g, g, 0.001) >= 0"
 JOIN = "SELECT 1 FROM t JOIN u USING (id) WHERE ST_NPoints(ST_UnaryUnion(ST_AddPoint(g, h))) > 0"
 TRACK = "'LINESTRING(0 -0.01,10 0,20 -0.02,30 -0.01,40 0.01,50 0)'::geometry"  # GEOS 3.11.1 crashes on its concave hull.
+HULLS_COVER = """SELECT bool_and(ST_Covers(ST_ConcaveHull(g, 0.5), g))
+                 FROM (SELECT ST_Collect(ST_Point(i * 10, 0.1 * sin(i * i * k))) g
+                       FROM generate_series(1, 8) i, generate_series(1, 10) k GROUP BY k) tracks"""
 SMALL_WORK = "SELECT ST_NPoints(ST_Intersection(ST_Buffer(ST_MakePoint(0, 0), 1, 99), ST_Buffer(ST_MakePoint(1, 0), 1, 99))) > 99"
 
 
@@ -81,7 +85,7 @@ def cancels():
 
 
 def crashes():
-    with Server() as s:
+    with Server(values={"sql.geos_version": "3.11.1"}) as s:
         s.environment["A_SECRET"] = "hunter2"
         conn, other = connect(s.start()), s.connect()
         expect(run(conn, "SELECT ST_Intersects(g, 'POINT(9 9)') FROM t") == [(False,)] and not workers(s), "no worker is needed yet")
@@ -95,10 +99,7 @@ def crashes():
         for sql in (*queries(conn, "id = 2 AND ST_IsEmpty(ST_ConcaveHull(g, 0.5))", ["on"]), f"SELECT ST_ConcaveHull({TRACK}, 0.5)",
                     f"DO $$ DECLARE g geometry := {TRACK}; BEGIN g := ST_ConcaveHull(g, 0.5); END $$"):
             fails("crashed in st_concavehull()", run, conn, sql)
-        covered = """SELECT 1 / ST_Covers(ST_ConcaveHull(g, 0.5), g)::int
-                     FROM (SELECT ST_Collect(ST_Point(i * 10, 0.1 * sin(i * i * k))) g
-                           FROM generate_series(1, 8) i, generate_series(1, 10) k GROUP BY k) tracks"""
-        fails("collinear for a concave hull", run, conn, covered)
+        fails("collinear for a concave hull", run, conn, HULLS_COVER)
         expect(run(conn, SMALL_WORK) == [(True,)], "the session goes on")
         for each in workers(s):  # One of them is idle.
             os.kill(int(each.name), signal.SIGKILL)
@@ -107,6 +108,35 @@ def crashes():
         worker, _ = begin(s, other, f"SELECT {UNINTERRUPTIBLE} FROM t")
         s.process.kill()
         await_that(lambda: ticks(worker) is None, "a busy worker ends with its server")
+
+
+def geos_versions():
+    """A cluster keeps the GEOS that it was created with, and a standby takes that of its primary."""
+    if not pathlib.Path(SHERDD).parents[1].joinpath("lib/sherd/spatial/libgeos.so.3.13.1").exists():
+        return "skipped: this build has only one GEOS"
+    hull, insert = f"SELECT ST_Covers(ST_ConcaveHull({TRACK}, 0.5), {TRACK})", f"INSERT INTO t VALUES ({TRACK})"
+    with Pair(primary={"sql.geos_version": "3.11.1"}) as p:
+        run(p.a, f"CREATE EXTENSION postgis; CREATE TABLE t (g geometry); CREATE INDEX ON t USING gist (ST_Buffer(g, 1)); {insert}")
+        run(p.b, "CREATE EXTENSION postgis")
+        expect(run(p.b, hull) == [(True,)], "a new cluster has the new GEOS")
+        run(p.b, "DROP EXTENSION postgis")
+        p.create()
+        p.catch_up()
+        fails("crashed in st_concavehull()", run, p.b, hull)
+
+        def restart(version):
+            p.primary.stop()
+            p.primary.values["sql.geos_version"] = version
+            return p.primary.start().connect()
+
+        run(restart(""), insert)
+        conn = restart("3.13.1")
+        expect(run(conn, hull) == [(True,)] and sqlstate(conn, insert) == "55000", "the index was built with the other version")
+        run(conn, "REINDEX TABLE t")
+        run(conn, insert)
+        expect(run(conn, "SELECT * FROM sherd_check('t')") == [], "the index is right")
+        expect(run(conn, HULLS_COVER) == [(True,)], "no vertex is lost")
+    return None
 
 
 def batches():
@@ -237,5 +267,5 @@ def odd_input():
 
 if __name__ == "__main__":
     names = set(sys.argv[1:]) - {"--long"}
-    cases = [cancels, crashes, batches, memory, grids, damaged_installation, odd_input] + [jobs] * ("--long" in sys.argv)
+    cases = [cancels, crashes, batches, memory, grids, damaged_installation, odd_input] + [jobs, geos_versions] * ("--long" in sys.argv)
     sys.exit(run_cases([(fn.__name__, fn) for fn in cases if fn.__name__ in names or not names]))

@@ -206,7 +206,9 @@ def other_libraries(_pg, cluster):
         CREATE INDEX ON plain USING gist ((g::geography)); CREATE INDEX ON buffered USING gist (st_buffer(g, 1));
         INSERT INTO buffered VALUES ('POINT(0 0)')""")
     conn.close()
-    newer = pathlib.Path(cluster.dir, "sherdd")
+    newer = pathlib.Path(cluster.dir, "bin/sherdd")
+    newer.parent.mkdir()
+    pathlib.Path(cluster.dir, "lib").symlink_to(pathlib.Path(cluster.binaries, "../lib").resolve())
     newer.write_bytes(re.sub(rb"GEOS 3(?=[.\d]+ and PROJ )", b"GEOS 9", pathlib.Path(cluster.binaries, "sherdd").read_bytes()))
     newer.chmod(0o755)
     cluster.kill(cluster.nodes)

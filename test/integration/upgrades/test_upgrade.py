@@ -308,6 +308,26 @@ def loads_between_releases(old, is_scheduler_new):
         return f"shards before each commit: {counts}"
 
 
+def index_that_calls_geos(old):
+    """The cluster keeps its GEOS, so every node writes and uses the index at every stage."""
+    os.environ["SHERDD"] = old
+    search = "SELECT count(*) FROM places WHERE ST_Buffer(g, 2) && 'POINT(0 0)'"
+    with Cluster(3) as c:
+        query(c.connect(1), "CREATE EXTENSION postgis")
+        query(c.connect(1), "CREATE TABLE places (g geometry); CREATE INDEX buffers ON places USING gist (ST_Buffer(g, 2))")
+        for stage, (node, binary) in enumerate([(1, SHERDD), (1, old), (1, SHERDD), (2, SHERDD), (3, SHERDD), (1, SHERDD)]):
+            if stage == 5:
+                expect(upgrade(c, 1, "finish")[0] == 0, "the upgrade is finished")
+            restart(c, node, binary)
+            for n in 1, 2, 3:
+                conn = c.connect_retry(n)
+                query(conn, "INSERT INTO places VALUES ('POINT(1 1)'), ('POINT(9 9)'); SET enable_seqscan = off")
+                expect("buffers" in str(query(conn, f"EXPLAIN {search}")), f"node {n} does not use the index at stage {stage}")
+                expect(query(conn, search) == [(3 * stage + n,)], f"the rows of node {n} at stage {stage}")
+                conn.close()
+        expect(query(c.connect(1), "SELECT * FROM sherd_check('places')") == [], "the index is right")
+
+
 if __name__ == "__main__":
     OLD = sys.argv[1] if len(sys.argv) > 1 else "23d42a3"
     try:
@@ -321,4 +341,6 @@ if __name__ == "__main__":
     if RELEASES[OLD][0] >= 9:
         CASES.append(("loads under an old scheduler", lambda: loads_between_releases(server_of(OLD), False)))
         CASES.append(("loads under a new scheduler", lambda: loads_between_releases(server_of(OLD), True)))
+    if RELEASES[OLD][0] >= 10:
+        CASES.append(("an index that calls GEOS", lambda: index_that_calls_geos(OLD_SERVER)))
     sys.exit(run_cases([case for case in CASES if len(sys.argv) < 3 or case[0] in sys.argv[2:]]))
