@@ -3,6 +3,7 @@
 
 #include "base/scoped.h"
 #include "catalog/table.h"
+#include "exec/read/point_read.h"
 #include "sql/codec.h"
 #include "txn/own_writes.h"
 
@@ -29,18 +30,7 @@ struct status *stored_xmin(struct run *r, const Sherd__V1__TableDesc *t, const s
     if (is_own) {
         return own_xmin(r, out);
     }
-    buf_put_u8(&key, 0);
-    struct key_span point = {slice_make(key.data, key.len - 1), buf_slice(&key), true};
-    int version = (int)t->n_columns;
-    struct fragment fr = {.table_id = t->id,
-                          .index_id = t->indexes[0]->index_id,
-                          .schema_version = t->version,
-                          .limit = -1,
-                          .nspans = 1,
-                          .spans = &point,
-                          .ncolumns = 1,
-                          .columns = &version};
-    fr.row_columns = table_row_columns(a, t, &fr.nrow_columns);
+    struct fragment fr = point_read(a, t, buf_slice(&key), (int)t->n_columns);
     fr.row_columns[fr.nrow_columns++] =
         (struct row_column){.type = TYPE_XID, .typmod = -1, .is_version = true};
     struct batch_list rows = {0};

@@ -7,6 +7,7 @@
 #include "catalog/partition.h"
 #include "catalog/table.h"
 #include "catalog/vector_index.h"
+#include "exec/read/point_read.h"
 #include "foreign.h"
 #include "schema/change.h"
 #include "sql/codec.h"
@@ -91,17 +92,7 @@ static struct status *read_stored(struct run *r, struct arena *a, const Sherd__V
     SCOPED_BUF(key);
     TRY(write_buffer_send(r->x->deferred->buffer));
     TRY(table_index_key(t, t->indexes[0], row, &key));
-    buf_put_u8(&key, 0);
-    struct key_span point = {slice_make(key.data, key.len - 1), buf_slice(&key), true};
-    struct fragment fr = {.table_id = t->id,
-                          .index_id = t->indexes[0]->index_id,
-                          .schema_version = t->version,
-                          .limit = -1,
-                          .nspans = 1,
-                          .spans = &point,
-                          .ncolumns = 1,
-                          .columns = &ordinal};
-    fr.row_columns = table_row_columns(a, t, &fr.nrow_columns);
+    struct fragment fr = point_read(a, t, buf_slice(&key), ordinal);
     struct batch_list rows = {0};
     struct txn_view *view = txn_use_view(r->x->txn, NULL);
     struct status *st = materialize(r, a, txn_scan(a, r->x->txn, &fr, false), &rows);
