@@ -63,6 +63,7 @@ struct ddl {
         bool has_warned;
     } room;
     struct permit *permit; /* access/permit.h: of the statement that it serves; or NULL */
+    struct new_columns *new_columns; /* table/alter_column.c: while several are being added; or NULL */
 };
 
 static inline const struct ddl_hooks *ddl_hooks(const struct ddl *d)
@@ -261,6 +262,7 @@ struct new_value { /* of a column, over the row's other columns */
     uint32_t ordinal;
     bool is_relabeled;  /* The value stays the same, apart from its type or collation. */
     struct expr *value; /* NULL: the hidden key, a new one for each row */
+    bool is_added; /* The column is new, and the values after this one may read it. */
 };
 /* Rows of a table that shares its buckets stay where they are. */
 bool rewrite_can_move(struct ddl *d, const Sherd__V1__TableDesc *t);

@@ -86,6 +86,9 @@ struct status *alter_command(struct ddl *d, const Sherd__V1__TableDesc *t,
                              const PgQuery__AlterTableCmd *c) STATUS_MUST_CHECK;
 struct status *alter_add_column(struct ddl *d, const Sherd__V1__TableDesc *old,
                                 const PgQuery__AlterTableCmd *c) STATUS_MUST_CHECK;
+/* Columns that are added between these calls get their values at the end, together and row by row. */
+void alter_begin_columns(struct ddl *d);
+struct status *alter_end_columns(struct ddl *d, uint32_t table_id) STATUS_MUST_CHECK;
 /* Gives a partition or an heir the column that its parent has just got. */
 struct status *alter_repeat_column(struct ddl *d, const Sherd__V1__TableDesc *old,
                                    const Sherd__V1__ColumnDesc *column) STATUS_MUST_CHECK;

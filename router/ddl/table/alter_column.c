@@ -53,24 +53,84 @@ static struct status *keep_missing(struct ddl *d, Sherd__V1__ColumnDesc *col, co
     return NULL;
 }
 
-/* Every row gets its own value. */
-static struct status *fill_column(struct ddl *d, const Sherd__V1__TableDesc *old,
-                                  Sherd__V1__TableDesc *t, Sherd__V1__ColumnDesc *col,
-                                  struct expr *value)
+/* Every row gets its own values. */
+static struct status *fill_columns(struct ddl *d, const Sherd__V1__TableDesc *old,
+                                   Sherd__V1__TableDesc *t, const struct new_value *values, int n)
 {
     TRY(ddl_events_rewrite(d, old->id, REWRITE_DEFAULT));
     if (rewrite_can_move(d, old)) {
-        struct new_value v = {.ordinal = col->ordinal, .value = value};
-        return rewrite_table(d, old, t, &v, 1);
+        return rewrite_table(d, old, t, values, n);
     }
     bool any;
+    SCOPED_BUF(sets);
+    for (int i = 0; i < n; i++) {
+        buf_printf(&sets, "%s%s = DEFAULT", i > 0 ? ", " : "", quoted(d, t->columns[values[i].ordinal]->name));
+    }
     TRY(commit_table(d, t));
     d->has_rows = true;
     TRY(query_has_rows(
         d, NULL,
-        arena_printf(d->a, "UPDATE %s SET %s = DEFAULT", table_alone(d, t), quoted(d, col->name)),
+        arena_printf(d->a, "UPDATE %s SET %.*s", table_alone(d, t), (int)sets.len, (const char *)sets.data),
         &any));
     return schema_has_old_snapshot(d->schema) ? check_no_newer_rows(d, table_now(d, t->id)) : NULL;
+}
+
+/* What waits for the last ADD COLUMN of a statement: the values of a column, or else a constraint. */
+struct column_task {
+    struct column_task *next;
+    uint32_t table_id; /* of the values; 0 once they are stored */
+    struct new_value value;
+    const PgQuery__Constraint *constraint;
+};
+
+struct new_columns {
+    struct column_task *first, **end;
+};
+
+void alter_begin_columns(struct ddl *d)
+{
+    d->new_columns = ARENA_NEW(d->a, struct new_columns);
+    d->new_columns->end = &d->new_columns->first;
+}
+
+static void postpone(struct ddl *d, struct column_task task)
+{
+    struct column_task *kept = ARENA_NEW(d->a, struct column_task);
+    *kept = task;
+    *d->new_columns->end = kept;
+    d->new_columns->end = &kept->next;
+}
+
+/* Stores the values of this task, and of all later ones for the same table. */
+static struct status *fill_postponed(struct ddl *d, struct column_task *first)
+{
+    const Sherd__V1__TableDesc *old = table_now(d, first->table_id);
+    Sherd__V1__TableDesc *t = NULL;
+    struct new_value *values = ARENA_ARRAY(d->a, struct new_value, old->n_columns);
+    int n = 0;
+    for (struct column_task *task = first; task != NULL; task = task->next) {
+        if (task->table_id == old->id) {
+            values[n++] = task->value;
+            task->table_id = 0;
+        }
+    }
+    TRY(copy_table(d, old, &t));
+    return fill_columns(d, old, t, values, n);
+}
+
+struct status *alter_end_columns(struct ddl *d, uint32_t table_id)
+{
+    struct column_task *first = d->new_columns->first;
+    d->new_columns = NULL;
+    for (struct column_task *task = first; task != NULL; task = task->next) {
+        TRY(task->table_id != 0 ? fill_postponed(d, task) : NULL);
+    }
+    for (const struct column_task *task = first; task != NULL; task = task->next) {
+        if (task->constraint != NULL) {
+            TRY(inherit_add_constraint(d, table_now(d, table_id), task->constraint, false));
+        }
+    }
+    return NULL;
 }
 
 /* Puts t, which is `old` with one more column, and gives that its values. */
@@ -102,8 +162,13 @@ static struct status *put_last_column(struct ddl *d, const Sherd__V1__TableDesc 
     if (e != NULL && !(e->kind == EXPR_CONST && e->value.is_null)) {
         TRY(row_type_refuse_stored(d, t->id));
     }
+    struct new_value own = {.ordinal = col->ordinal, .value = e, .is_added = true};
+    if (is_own && d->new_columns != NULL) {
+        postpone(d, (struct column_task){.table_id = t->id, .value = own});
+        return commit_table(d, t);
+    }
     if (is_own) {
-        return fill_column(d, old, t, col, e);
+        return fill_columns(d, old, t, &own, 1);
     }
     if (e != NULL) {
         TRY(keep_missing(d, col, e, &is_null));
@@ -177,7 +242,11 @@ struct status *alter_add_column(struct ddl *d, const Sherd__V1__TableDesc *old,
     TRY(column_table_constraints(d, def, constraints, &n));
     TRY(add_plain_column(d, old, def));
     for (size_t i = 0; i < n; i++) { /* as if by commands of their own */
-        TRY(inherit_add_constraint(d, table_now(d, old->id), &constraints[i], false));
+        if (d->new_columns != NULL) {
+            postpone(d, (struct column_task){.constraint = &constraints[i]});
+        } else {
+            TRY(inherit_add_constraint(d, table_now(d, old->id), &constraints[i], false));
+        }
     }
     return NULL;
 }

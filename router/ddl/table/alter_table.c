@@ -560,12 +560,18 @@ static struct status *table_command(struct ddl *d, const Sherd__V1__TableDesc *t
     if (c->subtype == PG_QUERY__ALTER_TABLE_TYPE__AT_SetExpression) {
         return alter_set_expression(d, t, c, is_only);
     }
+    bool has_more = cmds[i + 1] != NULL && cmds[i + 1]->subtype == c->subtype;
+    if (c->subtype == PG_QUERY__ALTER_TABLE_TYPE__AT_AddColumn && has_more &&
+        (i == 0 || cmds[i - 1]->subtype != c->subtype)) {
+        alter_begin_columns(d);
+    }
     if (c->subtype != PG_QUERY__ALTER_TABLE_TYPE__AT_AlterColumnType) {
         TRY(partition_command(d, t, c, is_only));
+        TRY(d->new_columns != NULL && !has_more ? alter_end_columns(d, t->id) : NULL);
         return triggers_switch(d, t->id, c, is_only);
     }
     TRY(partition_may_alter(d, t, c, is_only));
-    if (cmds[i + 1] != NULL && cmds[i + 1]->subtype == c->subtype) {
+    if (has_more) {
         return NULL;
     }
     size_t from = i;
@@ -587,6 +593,7 @@ struct status *ddl_alter_table(struct ddl *d, const PgQuery__AlterTableStmt *s)
         rv->schemaname != NULL && rv->schemaname[0] != '\0' ? rv->schemaname : NULL;
     const PgQuery__AlterTableCmd **cmds = in_passes(d, s);
     const struct catalog *first = d->catalog;
+    d->new_columns = NULL; /* An earlier attempt may have failed among them. */
     uint64_t mark = row_trail_mark_rekeyings(d->x->deferred);
     for (size_t i = 0; i < s->n_cmds; i++) {
         const PgQuery__AlterTableCmd *c = cmds[i];

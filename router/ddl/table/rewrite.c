@@ -105,6 +105,9 @@ static struct status *compute(struct rewrite *w, struct arena *a, struct row_cop
             for (int r = 0; r < count; r++) { /* the batch keeps the old ones */
                 rows[first + r].values[w->values[v].ordinal] = out[r];
             }
+            if (w->values[v].is_added) {
+                memcpy(b->cols[w->values[v].ordinal], out, sizeof(*out) * (size_t)count);
+            }
         }
         TRY(fiber_check(w->d->f));
     }
