@@ -564,23 +564,11 @@ static struct status *upsert_one(struct pipeline *p, const struct batch *row)
     return pipeline_end_batch(p);
 }
 
-static struct status *insert_stepwise(struct pipeline *p, struct op *in)
-{
-    for (;;) {
-        struct batch *b;
-        TRY(op_next(p->w.r->f, in, &b));
-        if (b == NULL) {
-            return NULL;
-        }
-        TRY(pipeline_each_step(p, b, upsert_one));
-    }
-}
-
 /* Keeps the arbiters that the conflict target means with this execution's parameters. */
 static struct status *choose_arbiters(struct pipeline *p)
 {
     const struct dml *d = p->pw->dml;
-    if (d->arbiter_where == NULL) {
+    if (d->arbiter_where == NULL || p->w.upsert != d) {
         return NULL;
     }
     struct run *r = p->w.r;
@@ -599,6 +587,24 @@ static struct status *choose_arbiters(struct pipeline *p)
     }
     p->w.upsert = chosen;
     return chosen->narbiters > 0 ? NULL : no_arbiter();
+}
+
+struct status *feed_next_upsert(struct pipeline *p, struct op *in, bool *out_end)
+{
+    struct batch *b = NULL;
+    ASSERT(p->buffer != NULL);
+    TRY(choose_arbiters(p));
+    TRY(op_next(p->w.r->f, in, &b));
+    *out_end = b == NULL;
+    return b != NULL ? pipeline_each_step(p, b, upsert_one) : NULL;
+}
+
+static struct status *insert_stepwise(struct pipeline *p, struct op *in)
+{
+    for (bool is_end = false; !is_end;) {
+        TRY(feed_next_upsert(p, in, &is_end));
+    }
+    return NULL;
 }
 
 struct status *feed_upserts(struct pipeline *p, struct op *in, bool may_send)

@@ -213,7 +213,9 @@ static struct status *feed_one(struct run *r, struct part *p)
         TRY(open_input(r, p, &in));
         p->in = op_singly(r->arena, in);
     }
-    return feed_next(&p->pipeline, &p->in, &p->is_done);
+    return p->pipeline.pw->dml->conflict != CONFLICT_ERROR
+               ? feed_next_upsert(&p->pipeline, p->in, &p->is_done)
+               : feed_next(&p->pipeline, &p->in, &p->is_done);
 }
 
 /* Its operations take their place in the order before any reader gets a row of it. */
@@ -271,14 +273,10 @@ static struct status *part_reader_run(struct fiber *f, struct op_base *base, str
     return NULL;
 }
 
-/* An upsert looks at what whole parts have written (pending.h). */
-static bool computes_on_demand(const struct run *r)
+/* Unless it goes in steps, an upsert looks at what whole parts have written to its table (pending.h). */
+static bool computes_on_demand(const struct run *r, const struct part *p)
 {
-    bool does = run_interleaves(r);
-    for (int i = 0; i < r->parts->n && does; i++) {
-        does = r->parts->all[i].pipeline.pw->dml->conflict == CONFLICT_ERROR;
-    }
-    return does;
+    return run_interleaves(r) && (p->pipeline.buffer != NULL || p->pipeline.w.pending == NULL);
 }
 
 struct status *part_open(struct run *r, struct arena *a, const struct pnode *n, struct op **out)
@@ -288,7 +286,7 @@ struct status *part_open(struct run *r, struct arena *a, const struct pnode *n, 
         p++;
         ASSERT(p < r->parts->all + r->parts->n);
     }
-    if (!computes_on_demand(r)) {
+    if (!computes_on_demand(r, p)) {
         TRY(compute(r, p));
     }
     struct part_reader *o = op_alloc(a, sizeof(*o), n->ncols, n->types, part_reader_run);

@@ -118,5 +118,7 @@ bool merge_is_matched(const struct plan_write *pw, const struct batch *in, int i
 /* conflict.c: feed_rows() for ON CONFLICT. may_send: no other part of the statement could see it if
  * a large input is written batch by batch. */
 struct status *feed_upserts(struct pipeline *p, struct op *in, bool may_send) STATUS_MUST_CHECK;
+/* feed_next() for ON CONFLICT, in a statement that goes in steps. */
+struct status *feed_next_upsert(struct pipeline *p, struct op *in, bool *out_end) STATUS_MUST_CHECK;
 
 #endif

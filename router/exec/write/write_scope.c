@@ -1,7 +1,9 @@
 /* See write_scope.h. */
 #include "write_scope.h"
 
+#include "exec/read/singly.h"
 #include "exec/trigger/triggers.h"
+#include "plan/effects.h"
 
 #include "sql/operator_impl.h"
 
@@ -10,11 +12,19 @@ static bool is_one_row(const struct pnode *n)
     return n->kind == P_VALUES && n->nrows == 1;
 }
 
+/* Whether a call may read what a writing WITH query has done for the current row. */
+static bool observes_parts(const struct run *r)
+{
+    const struct effects *e = r->plan->effects;
+    return r->plan->nparts > 0 && run_interleaves(r) &&
+           (e->reads_sequence || e->has_unknown || e->has_routine);
+}
+
 /* An upsert looks its rows up together, unless it goes in steps. */
 static bool upsert_needs_steps(const struct run *r, const struct plan_write *pw)
 {
     return pw != NULL && pw->dml->conflict != CONFLICT_ERROR && !is_one_row(pw->input) &&
-           pipeline_keeps_order(r, pw);
+           (pipeline_keeps_order(r, pw) || observes_parts(r));
 }
 
 static enum write_mode mode_of(const struct run *r)
