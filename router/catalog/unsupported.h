@@ -78,7 +78,7 @@
       "The view pg_stats_ext shows the most common combinations.") \
     U("pg_get_object_address", "", "", \
       "This is not implemented. Use a cast such as regclass or regprocedure.") \
-    U("array_in domain_in enum_in multirange_in range_in record_in unknownin unknownout unknownsend void_* " \
+    U("unknownin unknownout unknownsend void_* " \
       "anycompatible*_out anycompatiblearray_send", "", "", \
       "Use a cast from or to text.") \
     U("float8_corr float8_covar_* float8_regr_* int*_avg_accum_inv int4_avg_combine int2int4_sum *_transfn " \

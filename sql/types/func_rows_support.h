@@ -128,6 +128,12 @@
     SUPPORT_ROW(F, 2403, "record_send", STABLE, STRICT | NAMES, BYTEA, fn_any_send, T(ANYROW)) \
     SUPPORT_ROW(F, 3533, "enum_send", STABLE, STRICT | NAMES, BYTEA, fn_any_send, T(ANYENUM)) \
     SUPPORT_ROW(F, 2503, "anyarray_send", STABLE, STRICT | NAMES, BYTEA, fn_any_send, T(ANYARRAY)) \
+    SUPPORT_ROW(F, 750, "array_in", STABLE, STRICT | NS, ANYARRAY, fn_none, T(CSTRING), T(OID), T(INT4)) \
+    SUPPORT_ROW(F, 2290, "record_in", STABLE, STRICT | NS, RECORD, fn_none, T(CSTRING), T(OID), T(INT4)) \
+    SUPPORT_ROW(F, 2597, "domain_in", STABLE, NS, ANY, fn_none, T(CSTRING), T(OID), T(INT4)) \
+    SUPPORT_ROW(F, 3506, "enum_in", STABLE, STRICT | NS, ANYENUM, fn_none, T(CSTRING), T(OID)) \
+    SUPPORT_ROW(F, 3834, "range_in", STABLE, STRICT | NS, ANYRANGE, fn_none, T(CSTRING), T(OID), T(INT4)) \
+    SUPPORT_ROW(F, 4231, "multirange_in", STABLE, STRICT | NS, ANYMULTIRANGE, fn_none, T(CSTRING), T(OID), T(INT4)) \
     SUPPORT_ROW(F, 751, "array_out", STABLE, STRICT | TZ | NAMES, CSTRING, fn_type_output, T(ANYARRAY)) \
     SUPPORT_ROW(F, 2297, "anyarray_out", STABLE, STRICT | TZ | NAMES, CSTRING, fn_type_output, T(ANYARRAY)) \
     SUPPORT_ROW(F, 2291, "record_out", STABLE, STRICT | TZ | NAMES, CSTRING, fn_type_output, T(ANYROW)) \

@@ -18,6 +18,11 @@ PUBLIC, SECRET = (f"dearmor('{(KEYS / f'rsa.{part}.asc').read_text()}')" for par
 PIVOT = "'SELECT 1::text, 2::text, 3::text'"
 # A function takes as many of these as it has arguments.
 ARGUMENTS = {
+    "array_in": ("'{1}'", "23", "-1"),
+    "domain_in|enum_in": ("'a'", "nullif(id, 1)", "-1"),
+    "multirange_in": ("'{}'", "'int4multirange'::regtype", "-1"),
+    "range_in": ("'empty'", "'int4range'::regtype", "-1"),
+    "record_in": ("record_out(sample)", "'sample'::regtype", "-1"),
     r"crosstab\d": (PIVOT,),
     "date_trunc": ("'day'", "timestamptz '2020-01-01'", "'UTC'"),
     "dearmor|pgp_armor_headers": ("armor('a')",),

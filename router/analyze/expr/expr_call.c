@@ -29,6 +29,7 @@
 #include "transaction_ids.h"
 #include "type_call.h"
 #include "user_operators.h"
+#include "input_call.h"
 #include "late_call.h"
 #include "xml.h"
 
@@ -285,6 +286,7 @@ static struct status *resolve_call(struct analyzer *z, struct scope *sc,
     }
     search_call_bind(z, e);
     table_call_prepare(z, e);
+    input_call_prepare(z, e);
     TRY(late_call_prepare(z, e));
     if (func_columns(f) != NULL) {
         TRY(record_call(z, sc, e, func_columns(f), out));

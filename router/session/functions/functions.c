@@ -3,6 +3,7 @@
  * (pg_get_indexdef and its like) are pg_catalog/'s: system_function().
  */
 #include "session/session_internal.h"
+#include "analyze/expr/input_call.h"
 #include "catalog/extensions/reference_systems.h"
 #include "sql/spatial/reference.h"
 #include "transaction_ids.h"
@@ -892,6 +893,9 @@ struct status *session_function(struct session *s, const struct plan_env *env,
                 sizeof(functions[0]), by_name);
     if (own != NULL) {
         return own->run(&(struct session_call){s, env, func, args, nargs, a, out});
+    }
+    if (is_input_function(func)) {
+        return input_function(env, func, args, nargs, a, out);
     }
     if (is_query_function(func)) {
         return query_function(s, func, args, a, out);

@@ -41,13 +41,13 @@ struct function_rule {
  * whether they are repeatable (sql/functions/func_rows.h). */
 /* clang-format off */
 static const struct function_rule function_rules[] = {
-    {"_pg_index_position", READS}, {"_pg_schema_name", READS}, {"age", READS},
+    {"_pg_index_position", READS}, {"_pg_schema_name", READS}, {"age", READS}, {"array_in", READS},
     {"col_description", READS}, {"connectby", READS}, {"crosstab", READS}, {"crosstab2", READS},
     {"crosstab3", READS}, {"crosstab4", READS}, {"current_catalog", READS},
     {"current_database", READS}, {"current_query", RESTORED}, {"current_role", READS},
     {"current_schema", READS}, {"current_schemas", READS}, {"current_setting", READS},
     {"current_user", READS}, {"currtid2", READS_HERE}, {"currval", RESTORED}, {"cursor_to_xml", READS_HERE},
-    {"database_to_xml", READS}, {"getdatabaseencoding", READS},
+    {"database_to_xml", READS}, {"domain_in", READS}, {"enum_in", READS}, {"getdatabaseencoding", READS},
     {"has_any_column_privilege", READS}, {"has_column_privilege", READS},
     {"has_database_privilege", READS}, {"has_function_privilege", READS},
     {"has_language_privilege", READS}, {"has_parameter_privilege", READS},
@@ -61,7 +61,7 @@ static const struct function_rule function_rules[] = {
     {"lo_lseek64", RESTORED}, {"lo_open", RESTORED}, {"lo_put", RESTORED}, {"lo_tell", RESTORED},
     {"lo_tell64", RESTORED}, {"lo_truncate", RESTORED}, {"lo_truncate64", RESTORED},
     {"lo_unlink", RESTORED}, {"loread", RESTORED}, {"lowrite", RESTORED}, {"moddatetime", READS},
-    {"mxid_age", READS}, {"nextval", RESTORED}, {"obj_description", READS},
+    {"multirange_in", READS}, {"mxid_age", READS}, {"nextval", RESTORED}, {"obj_description", READS},
     {"pg_advisory_lock", COMPARED}, {"pg_advisory_lock_shared", COMPARED},
     {"pg_advisory_unlock", NO_REPLAY}, {"pg_advisory_unlock_all", NO_REPLAY},
     {"pg_advisory_unlock_shared", NO_REPLAY}, {"pg_advisory_xact_lock", RESTORED},
@@ -126,7 +126,7 @@ static const struct function_rule function_rules[] = {
     {"pg_ts_config_is_visible", READS}, {"pg_ts_dict_is_visible", READS},
     {"pg_ts_parser_is_visible", READS}, {"pg_ts_template_is_visible", READS},
     {"pg_type_is_visible", READS}, {"pg_xact_status", VARIES}, {"query_to_xml", READS},
-    {"regclass", READS},
+    {"range_in", READS}, {"record_in", READS}, {"regclass", READS},
     {"regclassout", READS}, {"regnamespace", READS}, {"regnamespaceout", READS}, {"regrole", READS},
     {"regroleout", READS}, {"row_security_active", READS}, {"schema_to_xml", READS},
     {"session_user", READS},
