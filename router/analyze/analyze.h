@@ -330,13 +330,8 @@ struct status *srf_refuse(struct analyzer *z, const struct scope *sc, const stru
                           const char *fmt, ...) __attribute__((format(printf, 4, 5)));
 /* Where an aggregate of this block is in the expression or in its set functions; NULL. */
 const struct expr *srf_aggregate(const struct scope *sc, const struct expr *e);
-/* Expands the rows of `in` by the set functions that the groups use. */
-struct rel *srf_before_groups(struct analyzer *z, struct scope *sc, struct rel *in, int ngroups,
-                              struct expr *const *groups);
 /* The column that stands for a grouped one after the grouping. */
 struct expr *srf_after_groups(struct analyzer *z, struct scope *sc, const struct expr *column);
-/* Expands the rows of `in` by all other set functions. */
-struct rel *srf_expand(struct analyzer *z, struct scope *sc, struct rel *in);
 
 /* ---- record.c ---- */
 struct expr *record_make(struct analyzer *z, int n, struct expr **fields, const char **names,

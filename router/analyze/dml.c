@@ -458,8 +458,8 @@ static struct status *insert_values(struct insert_state *in, const PgQuery__Sele
     in->sc->place = in->sc->srf_place = NULL;
     if (in->sc->nsrfs > 0) {
         struct expr **row = r->rows[0];
-        srf_separate_calls(z, in->sc, ncols, row);
-        r = rel_new(z->q, REL_PROJECT, srf_expand(z, in->sc, rel_new(z->q, REL_ONE, NULL)));
+        r = srf_expand_items(z, in->sc, rel_new(z->q, REL_ONE, NULL), ncols, row, NULL);
+        r = rel_new(z->q, REL_PROJECT, r);
         r->exprs = row;
         r->nexprs = ncols;
     } else if (r->nrows > 1 && has_listed_effects(in, r, width)) {

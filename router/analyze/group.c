@@ -550,7 +550,8 @@ struct status *group_rels(struct select_state *q)
     if (!sc->has_agg && q->s->n_group_clause == 0 && q->having == NULL) {
         return NULL;
     }
-    struct rel *in = srf_before_groups(z, sc, q->rel, q->ngroups, q->groups);
+    int nkeys = q->ngroups; /* group_map() may add more. */
+    struct expr **keys = srf_expand_keys(q, sc, nkeys, q->groups);
     for (int i = 0; i < q->t.n; i++) {
         q->t.exprs[i] = expr_map(z->a, q->t.exprs[i], group_map, q);
     }
@@ -566,7 +567,10 @@ struct status *group_rels(struct select_state *q)
     }
     TRY(q->st);
     TRY(direct_args(q));
-    struct rel *agg = rel_new(z->q, REL_AGG, in);
+    for (int i = 0; i < nkeys; i++) {
+        q->groups[i] = keys[i];
+    }
+    struct rel *agg = rel_new(z->q, REL_AGG, q->rel);
     agg->ngroups = q->ngroups;
     agg->nexprs = q->ngroups;
     agg->exprs = q->groups;

@@ -359,7 +359,8 @@ static struct status *limit_expr(struct analyzer *z, struct scope *sc, const PgQ
 static struct status *with_ties(struct analyzer *z, const PgQuery__SelectStmt *s, struct rel *limit)
 {
     const struct rel *sort = limit->left;
-    while ((sort->kind == REL_DISTINCT && sort->is_on) || sort->kind == REL_LOCK) {
+    while ((sort->kind == REL_DISTINCT && sort->is_on) || sort->kind == REL_LOCK ||
+           sort->kind == REL_PROJECT || sort->kind == REL_SRF) {
         sort = sort->left;
     }
     for (size_t i = 0; i < s->n_locking_clause; i++) {
@@ -432,40 +433,42 @@ static bool is_key(const struct select_state *q, int target)
  * nextval() numbers them in their order, and is not called for those that LIMIT leaves out. */
 struct late {
     bool has_effects, is_costly, has_sets;
+    bool *is_early; /* by target: it is computed before the sort */
 };
 
 static struct late find_late(const struct select_state *q)
 {
     struct late l = {0};
     const PgQuery__SelectStmt *s = q->s;
-    if ((q->nsorts == 0 && (s->limit_count == NULL || q->non > 0)) || is_plain_distinct(s) ||
-        s->limit_option == PG_QUERY__LIMIT_OPTION__LIMIT_OPTION_WITH_TIES) {
+    if ((q->nsorts == 0 && (s->limit_count == NULL || q->non > 0)) || is_plain_distinct(s)) {
         return l;
     }
-    l.has_sets = q->sc->nsrfs > 0;
+    l.has_sets = q->sc->nsrfs > 0 && (!q->has_set_keys || q->nsorts == 0);
+    for (int i = 0; i < q->t.n && l.has_sets; i++) {
+        l.has_sets = !is_key(q, i) || !srf_is_in(q->sc, q->t.exprs[i]);
+    }
+    l.is_early = ARENA_ARRAY(q->z->a, bool, q->t.n + 1);
     for (int i = 0; i < q->t.n; i++) {
         const struct expr *e = q->t.exprs[i];
-        if (!is_key(q, i)) {
+        l.is_early[i] = is_key(q, i) || (!l.has_sets && srf_is_in(q->sc, e));
+        if (!l.is_early[i]) {
             l.has_effects |= expr_has_effects(q->z->q, e);
             l.is_costly |= s->limit_count != NULL && (expr_has_kind(e, EXPR_SUBPLAN) ||
                                                       expr_calls_routine(e) || expr_is_late(e));
-            continue;
-        }
-        for (int k = 0; k < q->sc->nsrfs; k++) {
-            l.has_sets &= !expr_uses(e, 1, &q->sc->srfs[k].var);
         }
     }
     return l;
 }
 
-/* The rows with their sort keys beside them; the targets that are keys become these columns. */
-static int *project_keys(struct select_state *q)
+/* The rows with their sort keys beside them; the targets that are keys become these columns. So do
+ * the early ones with side effects; is_early may be NULL. */
+static int *project_keys(struct select_state *q, const bool *is_early)
 {
     struct query *qy = q->z->q;
     struct rel *p = rel_widen(qy, q->rel, q->t.n);
     int *vars = ARENA_ARRAY(qy->arena, int, q->t.n + 1);
     for (int i = 0; i < q->t.n; i++) {
-        if (is_key(q, i)) {
+        if (is_key(q, i) || (is_early != NULL && is_early[i] && expr_has_effects(qy, q->t.exprs[i]))) {
             vars[i] = rel_add_column(qy, p, q->t.names[i], q->t.exprs[i]);
             q->t.exprs[i] = query_column(qy, vars[i]);
         }
@@ -484,7 +487,7 @@ static struct status *locked_result_rels(struct select_state *q, int **out_vars)
     for (int i = 0; i < q->t.n; i++) {
         written[i] = q->t.exprs[i];
     }
-    sort_rel(q, project_keys(q));
+    sort_rel(q, project_keys(q, NULL));
     q->rel = rel_new(qy, REL_LOCK, q->rel);
     q->rel->has_table_columns = from->kind == REL_TABLE;
     bool has_effects = false;
@@ -505,18 +508,35 @@ static struct status *locked_result_rels(struct select_state *q, int **out_vars)
     return cuts_first ? NULL : limit_rel(q->z, q->sc, q->s, &q->rel);
 }
 
+/* As in PostgreSQL, two keys of ORDER BY or DISTINCT never share a set-returning call. */
+static void separate_keys(struct select_state *q)
+{
+    for (int i = 0; i < q->t.n && q->sc->nsrfs > 0; i++) {
+        for (int k = 0; k < i; k++) {
+            if (is_plain_distinct(q->s) || (is_key(q, i) && is_key(q, k))) {
+                srf_separate(q->z, q->sc, q->t.exprs[k], &q->t.exprs[i]);
+            }
+        }
+    }
+}
+
 /* The select list, DISTINCT, ORDER BY and LIMIT. */
 static struct status *result_rels(struct select_state *q, int **out_vars)
 {
     if (q->s->n_locking_clause > 0) {
         return locked_result_rels(q, out_vars);
     }
+    separate_keys(q);
     struct late l = find_late(q);
     bool is_late = l.has_effects || l.is_costly || l.has_sets;
-    /* Rows that OFFSET passes over have their effects. */
-    bool cuts_first = is_late && !l.has_sets && !(l.has_effects && q->s->limit_offset != NULL);
-    TRY(l.has_sets ? NULL : srf_expand_targets(q));
-    int *vars = is_late ? project_keys(q) : project(q);
+    /* Rows that OFFSET passes over have their effects, and so has the row that ends the ties. */
+    bool drops_rows = q->s->limit_offset != NULL ||
+                      q->s->limit_option == PG_QUERY__LIMIT_OPTION__LIMIT_OPTION_WITH_TIES;
+    bool cuts_first = is_late && !l.has_sets && !(l.has_effects && drops_rows);
+    if (!l.has_sets) {
+        q->rel = srf_expand_items(q->z, q->sc, q->rel, q->t.n, q->t.exprs, is_late ? l.is_early : NULL);
+    }
+    int *vars = is_late ? project_keys(q, l.is_early) : project(q);
     if (is_plain_distinct(q->s)) {
         distinct_rel(q, q->visible, NULL, vars, false);
     }
@@ -525,7 +545,9 @@ static struct status *result_rels(struct select_state *q, int **out_vars)
         distinct_rel(q, q->non, q->on_targets, vars, true);
     }
     TRY(cuts_first ? limit_rel(q->z, q->sc, q->s, &q->rel) : NULL);
-    TRY(l.has_sets ? srf_expand_targets(q) : NULL);
+    if (l.has_sets) {
+        q->rel = srf_expand_items(q->z, q->sc, q->rel, q->t.n, q->t.exprs, NULL);
+    }
     *out_vars = is_late ? project(q) : vars;
     return cuts_first ? NULL : limit_rel(q->z, q->sc, q->s, &q->rel);
 }

@@ -36,6 +36,7 @@ struct select_state {
     struct expr *having;
     struct status *st; /* from inside of a map */
     bool in_subselect; /* the map is at the outer columns of one */
+    bool has_set_keys; /* a key of the groups or of a window has a set-returning function */
 };
 
 /* select.c: a name alone, or NULL; what a number or a name in a clause means: a target, or -1. */
@@ -68,12 +69,18 @@ struct status *search_end(struct analyzer *z, const struct cte *c,
 struct status *values_spread(struct analyzer *z, struct scope *sc,
                              const PgQuery__List **io) STATUS_MUST_CHECK;
 
-/* expr/srf.c: makes a set-returning call with side effects run once for each item that consists of it. */
-void srf_separate_calls(struct analyzer *z, struct scope *sc, int n, struct expr **items);
-/* Computes the sets that PARTITION BY and ORDER BY of windows use. */
+/* expr/srf.c: whether the expression has a set-returning function of this block. */
+bool srf_is_in(const struct scope *sc, const struct expr *e);
+/* If both expressions are the same set-returning call with side effects, gives the second its own call. */
+void srf_separate(struct analyzer *z, struct scope *sc, const struct expr *first, struct expr **second);
+/* Expands q->rel by the sets of `sc` that the keys use. Returns what stands for the keys above that. */
+struct expr **srf_expand_keys(struct select_state *q, struct scope *sc, int n, struct expr *const *keys);
+/* Computes the sets and the volatile keys in PARTITION BY and ORDER BY of windows. */
 void srf_before_windows(struct select_state *q);
-/* Puts the set-returning functions of the select list on top of q->rel. */
-struct status *srf_expand_targets(struct select_state *q) STATUS_MUST_CHECK;
+/* Expands the rows of `in` by all other sets. The chosen expressions (NULL: all) are the list that is
+ * computed with them, and may be replaced by columns. */
+struct rel *srf_expand_items(struct analyzer *z, struct scope *sc, struct rel *in, int n,
+                             struct expr **exprs, const bool *is_chosen);
 
 /* The expression of the select list that gives column i, or NULL. */
 const struct expr *block_source(const struct block *b, int i);

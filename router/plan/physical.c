@@ -344,6 +344,10 @@ static void push_walk(struct push_check *c, const struct expr *e)
                                     e->subkind == SUBPLAN_ANY || e->subkind == SUBPLAN_ALL)) {
         c->bad = true;
     }
+    /* A sub-select would run before the scan, even if no row takes its branch. */
+    for (int i = 1; (e->kind == EXPR_CASE || e->kind == EXPR_COALESCE) && i < e->nargs; i++) {
+        c->bad |= expr_has_kind(e->args[i], EXPR_SUBPLAN) && expr_has_kind(e, EXPR_COLUMN);
+    }
     c->branches += e->kind != EXPR_CALL;
     for (int i = 0; i < e->nargs && !c->bad; i++) {
         push_walk(c, e->args[i]);
@@ -936,6 +940,7 @@ static struct status *build_srf(struct planner *p, struct rel *r, struct order_w
         n->exprs[i] = pnode_over(p, r->exprs[i], in);
     }
     n->with_ordinality = r->with_ordinality;
+    n->is_from_item = r->is_from_item;
     n->is_once = is_called_once(p, r, n);
     n->rows = estimate_rel(p, r);
     *out = n;

@@ -105,6 +105,7 @@ struct pnode {
     bool is_permutation;
     int srf_first;
     bool with_ordinality;
+    bool is_from_item; /* SRF: an expression that is no set gives one row, not a value for each */
     bool is_once; /* SRF, SERIES: a sub-select that runs again gets the same rows */
     bool locks_singly; /* row_locks.h */
     struct expr *filter; /* FILTER; joins: the residual */

@@ -4,6 +4,10 @@
  * Each call gets a var for its rows, which takes its place in the expression. Those of one nesting
  * depth run side by side for each row (REL_SRF), the inner ones first, as PostgreSQL does it. They
  * run after the grouping, but for those that GROUP BY uses; one that is used by both runs twice.
+ *
+ * If each of the outermost calls is a whole item of its list, PostgreSQL computes all items from left
+ * to right for each row, and once more to find that the sets have ended. Where side effects make that
+ * visible, the other items move into the outermost REL_SRF: see take_items().
  */
 #include "analyze/analyze.h"
 
@@ -52,6 +56,8 @@ struct status *srf_call(struct analyzer *z, struct scope *sc, struct expr *e, co
     int v = -1;
     for (int i = 0; i < sc->nsrfs && v < 0; i++) { /* two equal ones give equal rows side by side */
         v = expr_equal(sc->srfs[i].e, e) ? sc->srfs[i].var : -1;
+        /* Literals that were turned into parameters would hide that two calls are equal. */
+        z->q->wants_values |= v < 0 && expr_has_kind(e, EXPR_PARAM) && expr_has_effects(z->q, e);
     }
     if (v < 0) {
         v = srf_add(z, sc, e, name);
@@ -71,6 +77,11 @@ static const struct expr *find_set(const struct scope *sc, const struct expr *e)
         found = find_set(sc, e->args[i]);
     }
     return found;
+}
+
+bool srf_is_in(const struct scope *sc, const struct expr *e)
+{
+    return find_set(sc, e) != NULL;
 }
 
 struct status *srf_refuse(struct analyzer *z, const struct scope *sc, const struct expr *e,
@@ -150,20 +161,42 @@ static int depth_of(const struct scope *sc, const struct expr *e)
     return max;
 }
 
-/* One REL_SRF for each depth there is among the grouped ones, or the others. */
-static struct rel *expand(struct analyzer *z, const struct scope *sc, struct rel *in, bool grouped)
+static void add_column(struct rel *sets, int var, struct expr *e)
 {
-    const struct expr *only = sc->nsrfs == 1 ? sc->srfs[0].e : NULL;
-    if (only != NULL && in->kind == REL_ONE && sc->srfs[0].is_grouped == grouped &&
-        func_is_series(only->func)) { /* rows one by one, for LIMIT */
-        struct rel *r = rel_new(z->q, REL_SERIES, NULL);
-        r->nvars = 1;
-        r->vars = ARENA_ARRAY(z->a, int, 1);
-        r->vars[0] = sc->srfs[0].var;
-        r->nexprs = only->nargs;
-        r->exprs = only->args;
-        return r;
+    sets->vars[sets->nvars++] = var;
+    sets->exprs[sets->nexprs++] = e;
+}
+
+struct level {
+    const struct scope *sc;
+    bool is_grouped;
+    int depth;
+    struct rel *sets;
+};
+
+/* Adds the calls of this depth that the var needs. The columns of one call stay together. */
+static void add_calls(void *ctx, int var)
+{
+    const struct level *l = ctx;
+    const struct srf *s = srf_find(l->sc, var);
+    if (s == NULL || s->is_grouped != l->is_grouped || rel_has_var(l->sets, var)) {
+        return;
     }
+    if (depth_of(l->sc, s->e) != l->depth) {
+        expr_vars(s->e, add_calls, ctx);
+        return;
+    }
+    for (const struct srf *x = l->sc->srfs; x < l->sc->srfs + l->sc->nsrfs; x++) {
+        if (x == s || (x->is_grouped == s->is_grouped && is_same_call(s->e, x->e))) {
+            add_column(l->sets, x->var, x->e);
+        }
+    }
+}
+
+/* One REL_SRF for each depth there is among the grouped ones, or the others, in the order of the items. */
+static struct rel *by_depth(struct analyzer *z, const struct scope *sc, struct rel *in, bool grouped,
+                            int n, struct expr **const *items)
+{
     int max = -1;
     for (int i = 0; i < sc->nsrfs; i++) {
         int depth = sc->srfs[i].is_grouped == grouped ? depth_of(sc, sc->srfs[i].e) : -1;
@@ -177,25 +210,202 @@ static struct rel *expand(struct analyzer *z, const struct scope *sc, struct rel
         for (int i = 0; i < in->nvars; i++) {
             r->vars[i] = in->vars[i];
         }
+        struct level level = {sc, grouped, depth, r};
+        for (int i = 0; i < n; i++) {
+            expr_vars(*items[i], add_calls, &level);
+        }
         for (int i = 0; i < sc->nsrfs; i++) {
-            const struct srf *s = &sc->srfs[i];
-            if (s->is_grouped == grouped && depth_of(sc, s->e) == depth) {
-                r->vars[r->nvars++] = s->var;
-                r->exprs[r->nexprs++] = s->e;
-            }
+            add_calls(&level, sc->srfs[i].var);
         }
         in = r->nexprs > 0 ? r : in;
     }
     return in;
 }
 
-struct rel *srf_before_groups(struct analyzer *z, struct scope *sc, struct rel *in, int ngroups,
-                              struct expr *const *groups)
+/* ---- the items beside the sets ---- */
+
+/* The set that the item consists of, or NULL. For a built-in function's record, that of its first column. */
+static const struct srf *whole_set(const struct scope *sc, const struct expr *e)
 {
-    for (int i = 0; i < ngroups && sc->nsrfs > 0; i++) {
-        expr_vars(groups[i], group_var, sc);
+    if (e->kind == EXPR_CASE && e->nargs == 2 && e->args[1]->kind == EXPR_CALL &&
+        type_is_record(e->type) && e->args[1]->nargs > 0) {
+        e = e->args[1]->args[0];
     }
-    return expand(z, sc, in, true);
+    return e->kind == EXPR_COLUMN ? srf_find(sc, e->index) : NULL;
+}
+
+/* Whether the value may depend on when it is computed. */
+static bool depends_on_order(const struct expr *e)
+{
+    bool does = e->kind == EXPR_SUBPLAN || (e->func != NULL && e->func->volatility != FUNC_IMMUTABLE);
+    for (int i = 0; i < e->nargs && !does; i++) {
+        does = depends_on_order(e->args[i]);
+    }
+    return does;
+}
+
+static bool uses_sets_of(const struct rel *sets, const struct expr *e)
+{
+    return expr_uses(e, sets->nexprs, sets->vars + sets->srf_first);
+}
+
+static bool must_take_items(const struct query *q, const struct scope *sc, const struct rel *sets,
+                            int n, struct expr **const *items)
+{
+    bool has_effects = false;
+    for (int i = 0; i < sets->nexprs; i++) {
+        has_effects |= expr_has_effects(q, sets->exprs[i]);
+    }
+    for (int i = 0; i < n; i++) {
+        if (uses_sets_of(sets, *items[i]) && whole_set(sc, *items[i]) == NULL) {
+            return false;
+        }
+        has_effects |= expr_has_effects(q, *items[i]);
+    }
+    return has_effects;
+}
+
+struct renaming {
+    struct query *q;
+    int from, to;
+};
+
+static struct expr *rename_var(void *ctx, const struct expr *e)
+{
+    const struct renaming *x = ctx;
+    return e->kind == EXPR_COLUMN && e->index == x->from ? query_column(x->q, x->to) : NULL;
+}
+
+/* Adds the calls of `old` that the item reads. One that an earlier item has too is made again. */
+static void take_calls(struct query *q, const struct rel *old, struct rel *sets, struct expr **item)
+{
+    for (int i = 0; i < old->nexprs; i++) {
+        int var = old->vars[old->srf_first + i];
+        if (!expr_uses(*item, 1, &var)) {
+            continue;
+        }
+        if (!rel_has_var(sets, var)) {
+            add_column(sets, var, old->exprs[i]);
+        } else if (depends_on_order(old->exprs[i])) {
+            struct renaming x = {q, var, query_var_of(q, q->vars[var].name, old->exprs[i])};
+            add_column(sets, x.to, expr_copy(q->arena, old->exprs[i]));
+            *item = expr_map(q->arena, *item, rename_var, &x);
+        }
+    }
+}
+
+/* Makes the node compute its sets and the other items in the order of the list. */
+static void take_items(struct query *q, struct rel *sets, int n, struct expr **const *items)
+{
+    const struct rel old = *sets;
+    int most = n + old.nexprs;
+    for (int i = 0; i < n; i++) { /* A record has a call for each column. */
+        most += type_is_record((*items[i])->type) ? old.nexprs : 0;
+    }
+    sets->exprs = ARENA_ARRAY(q->arena, struct expr *, most);
+    sets->vars = ARENA_ARRAY(q->arena, int, old.srf_first + most);
+    memcpy(sets->vars, old.vars, sizeof(int) * (size_t)old.srf_first);
+    sets->nvars = old.srf_first;
+    sets->nexprs = 0;
+    for (int i = 0; i < n; i++) {
+        struct expr *e = *items[i];
+        if (uses_sets_of(&old, e)) {
+            take_calls(q, &old, sets, items[i]);
+        } else if (depends_on_order(e)) {
+            add_column(sets, query_var_of(q, "?column?", e), e);
+            *items[i] = query_column(q, sets->vars[sets->nvars - 1]);
+        }
+    }
+    for (int i = 0; i < old.nexprs; i++) { /* A set that no item reads still makes rows. */
+        if (!rel_has_var(sets, old.vars[old.srf_first + i])) {
+            add_column(sets, old.vars[old.srf_first + i], old.exprs[i]);
+        }
+    }
+}
+
+static struct rel *expand(struct analyzer *z, const struct scope *sc, struct rel *in, bool grouped,
+                          int n, struct expr **const *items)
+{
+    struct rel *sets = by_depth(z, sc, in, grouped, n, items);
+    if (sets == in) {
+        return in;
+    }
+    if (must_take_items(z->q, sc, sets, n, items)) {
+        take_items(z->q, sets, n, items);
+    }
+    if (sets->left->kind != REL_ONE || sets->nexprs > 1 || !func_is_series(sets->exprs[0]->func)) {
+        return sets;
+    }
+    struct rel *r = rel_new(z->q, REL_SERIES, NULL); /* rows one by one, for LIMIT */
+    r->nvars = 1;
+    r->vars = sets->vars + sets->srf_first;
+    r->nexprs = sets->exprs[0]->nargs;
+    r->exprs = sets->exprs[0]->args;
+    return r;
+}
+
+struct rel *srf_expand_items(struct analyzer *z, struct scope *sc, struct rel *in, int n,
+                             struct expr **exprs, const bool *is_chosen)
+{
+    if (sc->nsrfs == 0) {
+        return in;
+    }
+    struct expr ***items = ARENA_ARRAY(z->a, struct expr **, n + 1);
+    int count = 0;
+    for (int i = 0; i < n; i++) {
+        if (is_chosen == NULL || is_chosen[i]) {
+            items[count++] = &exprs[i];
+        }
+    }
+    return expand(z, sc, in, false, count, items);
+}
+
+/* ---- the keys of sorts, groups and windows ---- */
+
+void srf_separate(struct analyzer *z, struct scope *sc, const struct expr *first, struct expr **second)
+{
+    const struct srf *s = whole_set(sc, first);
+    if (s == NULL || !expr_has_effects(z->q, s->e) || !expr_equal(first, *second)) {
+        return;
+    }
+    for (int i = 0, n = sc->nsrfs; i < n; i++) {
+        struct renaming x = {.q = z->q, .from = sc->srfs[i].var};
+        if (expr_uses(first, 1, &x.from)) {
+            x.to = srf_add(z, sc, expr_copy(z->a, sc->srfs[i].e), z->q->vars[x.from].name);
+            *second = expr_map(z->a, *second, rename_var, &x);
+        }
+    }
+}
+
+static int target_position(const struct select_state *q, const struct expr *e)
+{
+    int i = 0;
+    while (i < q->t.n && !expr_equal(q->t.exprs[i], e)) {
+        i++;
+    }
+    return i;
+}
+
+struct expr **srf_expand_keys(struct select_state *q, struct scope *sc, int n, struct expr *const *keys)
+{
+    struct arena *a = q->z->a;
+    struct expr **values = ARENA_ARRAY(a, struct expr *, n + 1);
+    struct expr ***items = ARENA_ARRAY(a, struct expr **, n + 1);
+    int *positions = ARENA_ARRAY(a, int, n + 1);
+    for (int i = 0; i < n; i++) { /* Keys are computed in the order of the select list. */
+        values[i] = keys[i];
+        positions[i] = sc->nsrfs > 0 ? target_position(q, keys[i]) : 0;
+        int k = i;
+        for (; k > 0 && positions[items[k - 1] - values] > positions[i]; k--) {
+            items[k] = items[k - 1];
+        }
+        items[k] = &values[i];
+        expr_vars(keys[i], group_var, sc);
+    }
+    const struct rel *in = q->rel;
+    q->rel = expand(q->z, sc, q->rel, true, n, items);
+    q->has_set_keys |= q->rel != in;
+    return values;
 }
 
 struct expr *srf_after_groups(struct analyzer *z, struct scope *sc, const struct expr *column)
@@ -211,17 +421,11 @@ struct expr *srf_after_groups(struct analyzer *z, struct scope *sc, const struct
     return e;
 }
 
-struct rel *srf_expand(struct analyzer *z, struct scope *sc, struct rel *in)
-{
-    return expand(z, sc, in, false);
-}
-
-/* ---- windows ---- */
-
 struct window_sets {
     struct select_state *q;
     int nkeys;
     struct expr **keys; /* of the windows that are used */
+    struct expr **values; /* what stands for each key after the sets */
     struct scope early; /* a copy of the pending sets; is_grouped marks those of the keys */
 };
 
@@ -231,14 +435,37 @@ static bool is_early(const struct window_sets *x, int var)
     return s != NULL && s->is_grouped;
 }
 
+static struct expr *value_of_key(void *ctx, const struct expr *e)
+{
+    const struct window_sets *x = ctx;
+    for (int i = 0; i < x->nkeys; i++) {
+        if (expr_equal(x->keys[i], e)) {
+            return x->values[i] != x->keys[i] ? x->values[i] : (struct expr *)e;
+        }
+    }
+    return NULL;
+}
+
+/* A key with side effects is computed once, for all windows and items that have it. */
+static void compute_volatile_keys(struct window_sets *x)
+{
+    struct query *q = x->q->z->q;
+    struct rel *p = rel_widen(q, x->q->rel, x->nkeys);
+    for (int i = 0; i < x->nkeys; i++) {
+        if (expr_has_effects(q, x->values[i])) {
+            x->values[i] = query_column(q, rel_add_column(q, p, "?window?", x->values[i]));
+            x->q->rel = p;
+        }
+    }
+}
+
 /* As with GROUP BY, a set runs again where it is used outside the expression of a key. */
 static struct expr *after_windows(void *ctx, const struct expr *e)
 {
     struct window_sets *x = ctx;
-    for (int i = 0; i < x->nkeys; i++) {
-        if (expr_equal(x->keys[i], e)) {
-            return (struct expr *)e;
-        }
+    struct expr *value = value_of_key(x, e);
+    if (value != NULL) {
+        return value;
     }
     return e->kind == EXPR_COLUMN && is_early(x, e->index) ? srf_after_groups(x->q->z, x->q->sc, e)
                                                            : NULL;
@@ -248,7 +475,7 @@ void srf_before_windows(struct select_state *q)
 {
     struct scope *sc = q->sc;
     struct arena *a = q->z->a;
-    if (sc->nsrfs == 0 || sc->nwindow_calls == 0) {
+    if (sc->nwindow_calls == 0) {
         return;
     }
     int most = 1;
@@ -257,11 +484,15 @@ void srf_before_windows(struct select_state *q)
     }
     struct window_sets x = {.q = q,
                             .keys = ARENA_ARRAY(a, struct expr *, most),
-                            .early.srfs = ARENA_ARRAY(a, struct srf, sc->nsrfs)};
+                            .early.srfs = ARENA_ARRAY(a, struct srf, sc->nsrfs + 1)};
+    x.values = x.keys;
     for (int i = 0; i < sc->nwindow_calls; i++) {
         const struct window *w = sc->window_calls[i].window;
         for (int k = 0; k < w->nparts + w->norder; k++) {
-            x.keys[x.nkeys++] = k < w->nparts ? w->parts[k] : w->order[k - w->nparts];
+            struct expr *key = k < w->nparts ? w->parts[k] : w->order[k - w->nparts];
+            if (value_of_key(&x, key) == NULL) {
+                x.keys[x.nkeys++] = key;
+            }
         }
     }
     for (int i = 0; i < sc->nsrfs; i++) {
@@ -269,7 +500,9 @@ void srf_before_windows(struct select_state *q)
             x.early.srfs[x.early.nsrfs++] = sc->srfs[i];
         }
     }
-    q->rel = srf_before_groups(q->z, &x.early, q->rel, x.nkeys, x.keys);
+    x.values = srf_expand_keys(q, &x.early, x.nkeys, x.keys);
+    compute_volatile_keys(&x);
+    window_map(q->z, sc, value_of_key, &x);
     for (int i = 0; i < q->t.n; i++) {
         q->t.exprs[i] = expr_map(a, q->t.exprs[i], after_windows, &x);
     }
@@ -286,99 +519,4 @@ void srf_before_windows(struct select_state *q)
         }
     }
     sc->nsrfs = kept;
-}
-
-/* ---- side effects ---- */
-
-/* PostgreSQL computes the items one by one from the left, unless an expression has a set inside it. */
-static bool is_one_by_one(const struct scope *sc, int n, struct expr *const *items)
-{
-    for (int i = 0; i < n && sc->nsrfs > 0; i++) {
-        if (items[i]->kind != EXPR_COLUMN && find_set(sc, items[i]) != NULL) {
-            return false;
-        }
-    }
-    return sc->nsrfs > 0;
-}
-
-void srf_separate_calls(struct analyzer *z, struct scope *sc, int n, struct expr **items)
-{
-    if (!is_one_by_one(sc, n, items)) {
-        return;
-    }
-    int written = sc->nsrfs;
-    for (int i = 1; i < n; i++) {
-        struct srf *s = items[i]->kind == EXPR_COLUMN ? srf_find(sc, items[i]->index) : NULL;
-        /* The columns of a built-in function's record must keep coming from one call. */
-        if (s == NULL || s->is_grouped || s->e->kind != EXPR_CALL ||
-            func_columns(s->e->func) != NULL || !expr_has_effects(z->q, s->e)) {
-            continue;
-        }
-        bool is_repeated = false;
-        for (int k = 0; k < i; k++) {
-            is_repeated |= expr_equal(items[k], items[i]);
-        }
-        if (is_repeated) {
-            items[i] = expr_copy(z->a, items[i]);
-            items[i]->index = srf_add(z, sc, expr_copy(z->a, s->e), z->q->vars[s->var].name);
-        } else if (sc->nsrfs > written) { /* It runs after the copies to its left. */
-            struct srf moved = *s;
-            struct srf *last = &sc->srfs[sc->nsrfs - 1];
-            memmove(s, s + 1, sizeof(*s) * (size_t)(last - s));
-            *last = moved;
-        }
-    }
-}
-
-/* The items with side effects to the left of the first set get their values for the first row before the
- * sets are computed. `sets` has at most one input row: a batch of them would change the order of the calls. */
-static struct status *run_leading_items(struct select_state *q, struct rel *sets)
-{
-    struct analyzer *z = q->z;
-    struct rel *before = rel_widen(z->q, sets->left, q->t.n);
-    int number = -1;
-    for (int i = 0; i < q->t.n && find_set(q->sc, q->t.exprs[i]) == NULL; i++) {
-        struct expr *e = q->t.exprs[i];
-        /* CASE would hide the fields of an anonymous record. */
-        if (!expr_has_effects(z->q, e) || e->type == TYPE_RECORD) {
-            continue;
-        }
-        number = number >= 0 ? number : query_var(z->q, "ordinality", TYPE_INT8, -1);
-        int first = rel_add_column(z->q, before, q->t.names[i], expr_copy(z->a, e));
-        struct expr *args[] = {NULL, query_column(z->q, first), e};
-        TRY(make_op(z, "pg_catalog.=", query_column(z->q, number),
-                    expr_const(z->a, TYPE_INT8, datum_int(1)), -1, &args[0]));
-        struct expr *choice = expr_bool(z->a, EXPR_CASE, 3, args);
-        choice->type = e->type;
-        choice->typmod = e->typmod;
-        choice->domain = query_domain(z->q, e);
-        choice->has_else = true;
-        q->t.exprs[i] = expr_is_volatile(e) ? choice : args[1]; /* A sub-select runs only once. */
-    }
-    if (number >= 0) {
-        int *vars = ARENA_ARRAY(z->a, int, before->nvars + sets->nexprs + 1);
-        memcpy(vars, before->vars, sizeof(int) * (size_t)before->nvars);
-        memcpy(vars + before->nvars, sets->vars + sets->srf_first, sizeof(int) * (size_t)sets->nexprs);
-        sets->left = before;
-        sets->srf_first = before->nvars;
-        sets->nvars = before->nvars + sets->nexprs;
-        sets->vars = vars;
-        sets->vars[sets->nvars++] = number;
-        sets->with_ordinality = true;
-    }
-    return NULL;
-}
-
-struct status *srf_expand_targets(struct select_state *q)
-{
-    struct rel *in = q->rel;
-    srf_separate_calls(q->z, q->sc, q->t.n, q->t.exprs);
-    q->rel = srf_expand(q->z, q->sc, in);
-    bool has_from = (in->kind == REL_FILTER ? in->left : in)->kind != REL_ONE;
-    /* After a sort, the items with side effects come last. */
-    if (has_from || q->nsorts > 0 || q->rel->kind != REL_SRF || q->rel->left != in ||
-        !is_one_by_one(q->sc, q->t.n, q->t.exprs)) {
-        return NULL;
-    }
-    return run_leading_items(q, q->rel);
 }

@@ -41,8 +41,9 @@ static struct expr *bind_fn(void *ctx, const struct expr *e)
     if (e->kind == EXPR_CONST || b->st != NULL) {
         return (struct expr *)e;
     }
+    bool is_choice = (e->kind == EXPR_CASE || e->kind == EXPR_COALESCE) && expr_has_kind(e, EXPR_SUBPLAN);
     bool whole = e->kind == EXPR_PARAM || e->kind == EXPR_SUBPLAN ||
-                 (e->kind == EXPR_CALL && !has_column(e) && !expr_is_volatile(e));
+                 ((e->kind == EXPR_CALL || is_choice) && !has_column(e) && !expr_is_volatile(e));
     if (!whole) {
         return NULL;
     }
@@ -51,8 +52,8 @@ static struct expr *bind_fn(void *ctx, const struct expr *e)
     ev.arena = b->a;
     struct status *st = expr_eval_const(&ev, e, &d);
     if (st != NULL) {
-        if (e->kind == EXPR_CALL && !e->func->needs_session && !func_reads_reference(e->func) &&
-            e->nargs > 0) { /* it may never be reached: let it fail where it is */
+        if (is_choice || (e->kind == EXPR_CALL && !e->func->needs_session && !func_reads_reference(e->func) &&
+                          e->nargs > 0)) { /* it may never be reached: let it fail where it is */
             status_free(st);
             return NULL;
         }

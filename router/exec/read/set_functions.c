@@ -4,13 +4,20 @@
  *
  * A built-in function gives its set as an array, and is computed for a whole input batch at once. A user's
  * function is called for one input row at a time, and its set goes to a list that can spill to disk.
+ *
+ * The expressions are computed from left to right. Those of a select list that are no sets, its *items*, are
+ * computed for each output row, and once more when all sets of an input row turn out to have ended.
  */
 #include "exec/exec.h"
 
 #include "catalog/routine_call.h"
+#include "singly.h"
 #include "sql/array.h"
+#include "sql/calls.h"
 #include "sql/operator_impl.h"
 #include "sql/row_list.h"
+
+enum { ITEM_BYTES_MAX = 1 << 20 };
 
 /* The rows that one expression gives for the current input row. */
 struct set {
@@ -20,7 +27,9 @@ struct set {
     struct datum *elements;
     struct row_list *list; /* of a user's function */
     struct row_cursor cursor;
-    int64_t count;
+    int64_t first, count; /* the position of elements[0], and the number of rows so far */
+    struct op *series;    /* gives more elements; or NULL */
+    bool is_item;
 };
 
 struct set_functions {
@@ -31,8 +40,9 @@ struct set_functions {
     struct arena *calls; /* of the current input row; NULL without users' functions */
     struct batch *in;
     struct set *sets;
-    int row;            /* of `in`, that is being repeated */
-    int64_t pos, count; /* the next row of its sets, and the length of the longest */
+    struct arena *items; /* of the output batch; NULL without items */
+    int row;             /* of `in`, that is being repeated */
+    int64_t pos;         /* the next row of its sets */
 };
 
 static bool is_set(const struct expr *e)
@@ -96,26 +106,25 @@ static struct status *load_batch(struct fiber *f, struct set_functions *o)
 {
     TRY(op_turn(f, &o->base));
     TRY(op_next(f, o->base.inputs[0], &o->in));
-    if (o->in == NULL) {
-        return NULL;
-    }
     arena_reset(o->round);
+    for (int i = 0; i < o->n->nexprs; i++) {
+        o->sets[i].by_row = NULL;
+    }
+    o->row = 0;
+    return NULL;
+}
+
+/* Calls a built-in function for all rows of the input batch. */
+static struct status *call_built_in(struct set_functions *o, struct set *s)
+{
     struct eval_ctx ctx = o->r->eval;
     ctx.arena = o->round;
-    for (int i = 0; i < o->n->nexprs; i++) {
-        struct set *s = &o->sets[i];
-        int columns = volatile_columns(o->n, i);
-        if (columns > 0) {
-            TRY(load_columns(o, &ctx, s, columns));
-            i += columns - 1;
-        } else if (!is_routine_set(s->expr)) {
-            s->by_row = ARENA_ARRAY(o->round, struct datum, o->in->nrows + 1);
-            TRY(expr_eval(&ctx, s->expr, o->in, NULL, o->in->nrows, s->by_row));
-        }
+    int columns = volatile_columns(o->n, (int)(s - o->sets));
+    if (columns > 0) {
+        return load_columns(o, &ctx, s, columns);
     }
-    o->row = -1;
-    o->pos = o->count = 0;
-    return NULL;
+    s->by_row = ARENA_ARRAY(o->round, struct datum, o->in->nrows + 1);
+    return expr_eval(&ctx, s->expr, o->in, NULL, o->in->nrows, s->by_row);
 }
 
 static struct status *call_routine(struct fiber *f, struct set_functions *o, struct set *s)
@@ -152,48 +161,83 @@ static struct status *open_array(struct set_functions *o, struct set *s, const s
     return NULL;
 }
 
-static struct status *next_row(struct fiber *f, struct set_functions *o)
+/* Starts the set of the current input row. */
+static struct status *open_set(struct fiber *f, struct set_functions *o, struct set *s)
 {
-    o->row++;
-    o->pos = o->count = 0;
-    if (o->calls != NULL) {
-        arena_reset(o->calls);
+    const struct expr *e = s->expr;
+    s->count = 0;
+    if (is_routine_set(e)) {
+        return call_routine(f, o, s);
     }
-    for (int i = 0; i < o->n->nexprs; i++) {
-        struct set *s = &o->sets[i];
-        s->count = 0;
-        if (s->by_row == NULL) {
-            TRY(call_routine(f, o, s));
-        } else if (!is_set(s->expr)) {
-            s->elements = &s->by_row[o->row];
-            s->count = 1;
-        } else if (!s->by_row[o->row].is_null) {
-            TRY(open_array(o, s, &s->by_row[o->row]));
+    if (o->items != NULL && o->n->left->kind == P_ONE && func_is_series(e->func)) {
+        /* It may be too long for an array. The operator holds nothing but memory. */
+        s->series = op_series(o->round, &o->r->eval, e->type, e->args[0], e->args[1],
+                              e->nargs > 2 ? e->args[2] : NULL);
+        return NULL;
+    }
+    TRY(s->by_row == NULL ? call_built_in(o, s) : NULL);
+    if (!is_set(e)) {
+        s->elements = &s->by_row[o->row];
+        s->count = 1;
+        return NULL;
+    }
+    return s->by_row[o->row].is_null ? NULL : open_array(o, s, &s->by_row[o->row]);
+}
+
+static struct status *next_value(struct fiber *f, struct set_functions *o, struct set *s,
+                                 struct arena *a, struct datum *out)
+{
+    TRY(o->pos == 0 ? open_set(f, o, s) : NULL);
+    if (s->series != NULL && o->pos == s->count) {
+        struct batch *more = NULL;
+        TRY(op_next(f, s->series, &more));
+        if (more != NULL) {
+            s->elements = more->cols[0];
+            s->first = s->count;
+            s->count += more->nrows;
         }
-        o->count = s->count > o->count ? s->count : o->count;
     }
+    if (o->pos >= s->count) {
+        *out = DATUM_NULL;
+        return NULL;
+    }
+    const struct datum *value = NULL;
+    if (s->list != NULL) {
+        TRY(row_list_get(f, s->list, &s->cursor, o->pos, &value));
+    } else if (s->series != NULL) {
+        value = &s->elements[o->pos - s->first];
+    } else {
+        *out = s->elements[o->pos];
+        return NULL;
+    }
+    TRY(arena_reserve(a, value->is_null ? 0 : value->len));
+    *out = datum_copy(a, s->expr->type, value);
     return NULL;
 }
 
-static struct status *add_output(struct fiber *f, struct set_functions *o, struct batch *b)
+/* Adds the next row of the sets to the batch. If they have all ended, it moves to the next input row instead. */
+static struct status *step(struct fiber *f, struct set_functions *o, struct eval_ctx *ctx,
+                           struct batch *b)
 {
     int left = o->n->srf_first;
-    for (int c = 0; c < left; c++) {
-        b->cols[c][b->nrows] = o->in->cols[c][o->row];
-    }
+    bool has_row = false;
     for (int i = 0; i < o->n->nexprs; i++) {
         struct set *s = &o->sets[i];
         struct datum *to = &b->cols[left + i][b->nrows];
-        if (o->pos >= s->count) {
-            *to = DATUM_NULL;
-        } else if (s->list == NULL) {
-            *to = s->elements[o->pos];
-        } else {
-            const struct datum *value = NULL;
-            TRY(row_list_get(f, s->list, &s->cursor, o->pos, &value));
-            TRY(arena_reserve(b->arena, value->is_null ? 0 : value->len));
-            *to = datum_copy(b->arena, s->expr->type, value);
+        TRY(s->is_item ? expr_eval(ctx, s->expr, o->in, &o->row, 1, to)
+                       : next_value(f, o, s, b->arena, to));
+        has_row |= o->pos < s->count;
+    }
+    if (!has_row) {
+        o->row++;
+        o->pos = 0;
+        if (o->calls != NULL) {
+            arena_reset(o->calls);
         }
+        return NULL;
+    }
+    for (int c = 0; c < left; c++) {
+        b->cols[c][b->nrows] = o->in->cols[c][o->row];
     }
     if (o->n->with_ordinality) {
         b->cols[left + o->n->nexprs][b->nrows] = datum_int(o->pos + 1);
@@ -206,12 +250,18 @@ static struct status *add_output(struct fiber *f, struct set_functions *o, struc
 static struct status *sets_run(struct fiber *f, struct op_base *base, struct batch **out)
 {
     struct set_functions *o = (struct set_functions *)base;
-    struct batch *b = batch_create(op_scratch(base), base->op.ncols, base->op.types, BATCH_ROWS);
-    while (b->nrows < BATCH_ROWS) {
-        if (o->pos < o->count) {
-            TRY(add_output(f, o, b));
-        } else if (o->in != NULL && o->row + 1 < o->in->nrows) {
-            TRY(next_row(f, o));
+    int most = o->items != NULL && run_keeps_order(o->r) ? 1 : BATCH_ROWS;
+    struct eval_ctx ctx = o->r->eval;
+    ctx.arena = o->items;
+    TRY(o->items != NULL ? op_turn(f, base) : NULL);
+    struct batch *b = batch_create(op_scratch(base), base->op.ncols, base->op.types, most);
+    while (b->nrows < most &&
+           (o->items == NULL || b->nrows == 0 || arena_used(o->items) < ITEM_BYTES_MAX)) {
+        if (o->items != NULL && b->nrows == 0) {
+            arena_reset(o->items);
+        }
+        if (o->in != NULL && o->row < o->in->nrows) {
+            TRY(step(f, o, &ctx, b));
         } else if (b->nrows > 0) { /* The batch borrows from the input batch. */
             break;
         } else {
@@ -235,6 +285,10 @@ struct op *op_srf(struct run *r, struct arena *a, const struct pnode *n, struct 
     o->sets = ARENA_ARRAY(a, struct set, n->nexprs + 1);
     for (int i = 0; i < n->nexprs; i++) {
         o->sets[i].expr = n->exprs[i];
+        o->sets[i].is_item = !n->is_from_item && !is_set(n->exprs[i]);
+        if (o->sets[i].is_item && o->items == NULL) {
+            o->items = op_arena(a);
+        }
         if (is_routine_set(n->exprs[i]) && o->calls == NULL) {
             o->calls = op_arena(a);
         }

@@ -37,3 +37,28 @@ SELECT setval('calls', 500), draw(0); SELECT currval('calls')
 SELECT draw(3), row_number() OVER (ORDER BY draw(3) DESC) ORDER BY 1
 SELECT x, generate_series(1, x), count(*) OVER (PARTITION BY generate_series(1, x)) FROM a
 SELECT unnest(array_agg(x)), count(*) OVER (PARTITION BY unnest(array_agg(x)) % 2) FROM a
+SELECT nextval('calls'), generate_series(1, 2000000000) LIMIT 2; SELECT currval('calls')
+SELECT sum(n * g), count(DISTINCT r) FROM (SELECT nextval('calls') n, generate_series(0.5, 2500) g, gen_random_uuid() r) q; SELECT currval('calls')
+SELECT setseed(0.5); SELECT random(), generate_series(1, x), ROW(random(), 'a'), 'b' FROM a ORDER BY x
+SELECT x, nextval('calls') FROM a ORDER BY -x FETCH FIRST 1 ROW WITH TIES; SELECT currval('calls')
+SELECT (SELECT x + 1) FROM a ORDER BY x / 2 FETCH FIRST 1 ROW WITH TIES
+-- A subquery in a branch that no row takes.
+SELECT x FROM a WHERE CASE WHEN x < 0 THEN x = (SELECT x FROM a) ELSE true END
+SELECT x FROM a WHERE coalesce(x, (SELECT nextval('calls'))) > 0; SELECT currval('calls')
+SELECT x FROM a WHERE x + 0 = coalesce((SELECT min(x) FROM a), (SELECT x FROM a))
+-- Writing WITH queries beside ON CONFLICT.
+CREATE TABLE heads (id serial PRIMARY KEY, n int UNIQUE); CREATE TABLE lines (id int PRIMARY KEY, head bigint)
+WITH h AS (INSERT INTO heads (n) SELECT generate_series(1, 3) RETURNING id) INSERT INTO lines SELECT id, currval('heads_id_seq') FROM h ON CONFLICT DO NOTHING RETURNING *
+WITH h AS (INSERT INTO heads (n) SELECT generate_series(2, 6) ON CONFLICT DO NOTHING RETURNING id) SELECT id, currval('heads_id_seq') FROM h
+WITH h AS (INSERT INTO heads (n) SELECT generate_series(5, 9) ON CONFLICT (n) DO UPDATE SET n = -heads.n RETURNING id) SELECT id, lastval() FROM h LIMIT 3; TABLE heads
+WITH h AS (DELETE FROM lines RETURNING id, nextval('calls')) INSERT INTO lines SELECT id, currval('calls') FROM h ON CONFLICT DO NOTHING; TABLE lines
+-- The new columns of one ALTER TABLE are filled row by row.
+ALTER TABLE lines ADD p bigint NOT NULL UNIQUE DEFAULT nextval('calls'), ADD g bigint GENERATED ALWAYS AS (p * 2) STORED, ADD k int DEFAULT 7, ADD q bigint DEFAULT currval('calls') CHECK (p = q), ADD r serial; TABLE lines
+ALTER TABLE lines ADD u bigint DEFAULT nextval('calls'), ADD v bigint NOT NULL DEFAULT nullif(currval('calls'), lastval())
+SELECT setval('calls', 1); TABLE lines
+CREATE TABLE parted (n int) PARTITION BY LIST (n); CREATE TABLE parted1 PARTITION OF parted FOR VALUES IN (1); CREATE TABLE parted2 PARTITION OF parted DEFAULT; INSERT INTO parted VALUES (1), (1), (2), (2)
+ALTER TABLE parted ADD p bigint DEFAULT nextval('calls'), ADD q bigint DEFAULT currval('calls'), ADD IF NOT EXISTS n int; SELECT p, q FROM parted
+CREATE TABLE keyless (n int); CREATE TABLE heir () INHERITS (keyless); INSERT INTO keyless VALUES (1), (1); INSERT INTO heir VALUES (2), (2)
+ALTER TABLE keyless ADD id serial PRIMARY KEY, ADD twin bigint DEFAULT lastval(); TABLE keyless
+-- Equal calls stay equal when a plan is shared between literals.
+INSERT INTO drawn VALUES (unnest(ARRAY[2, nextval('calls')]) + 0, unnest(ARRAY[2, nextval('calls')])) RETURNING *

@@ -1,0 +1,106 @@
+#!/usr/bin/python3
+"""Random lists of set-returning and volatile calls beside PostgreSQL. Each call logs itself, and the logs must be equal."""
+import argparse
+import itertools
+import os
+import random
+import sys
+
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "integration"))
+from cluster import Cluster  # noqa: E402
+from joins import ask, connect  # noqa: E402
+from postgres import Postgres, report_difference  # noqa: E402
+
+SCHEMA = """
+CREATE SEQUENCE s;
+CREATE TABLE t (x int PRIMARY KEY);
+INSERT INTO t VALUES (0), (1), (2);
+CREATE FUNCTION note(tag int) RETURNS int LANGUAGE plpgsql AS
+    $$BEGIN RETURN length(set_config('app.log', current_setting('app.log') || ' ' || tag, false)); END$$;
+CREATE FUNCTION notes(tag int, n int) RETURNS SETOF int LANGUAGE plpgsql AS
+    $$DECLARE v int := note(tag); BEGIN FOR i IN 1..coalesce(n % 4, 0) LOOP RETURN NEXT v * 4 + i; END LOOP; END$$;
+CREATE TABLE sink (a int, d int DEFAULT note(0), b int, c int)"""
+
+
+class Maker:
+    def __init__(self, rng):
+        self.rng, self.tags = rng, itertools.count(1)
+
+    def pick(self, *choices):
+        return self.rng.choice(choices)
+
+    def scalar(self):
+        tag = next(self.tags)
+        return self.pick(f"note({tag})", f"note({tag})", f"nextval('s')::int + {tag}", f"currval('s')::int + {tag}", f"{tag}")
+
+    def set(self, x):
+        n = self.set(x) if self.rng.random() < 0.15 else self.pick("0", "1", "2", "3", x, f"({self.scalar()}) % 3")
+        call = f"notes({next(self.tags)}, {n})"
+        return self.pick(call, call, f"generate_series(1, {n} % 4)", f"unnest(ARRAY[{n}, {self.scalar()}])")
+
+    def items(self, x):
+        """Three integers, of which at least one is a set. `x` is what they may read."""
+        first = self.set(x)
+        items = [first] + [self.pick(self.scalar(), self.scalar(), self.scalar(), self.set(x), first,
+                                     f"{self.set(x)} + {self.scalar()}") for _ in range(2)]
+        self.rng.shuffle(items)
+        return ", ".join(items)
+
+    def statement(self):
+        """No statement depends on the order of groups, or of rows that tie."""
+        alone, items = self.items("2"), self.items("x")
+        limit = self.pick("", "", "LIMIT 0", "LIMIT 1", "LIMIT 2", "LIMIT 3 OFFSET 1", "OFFSET 2")
+        key, setting = f"notes({next(self.tags)}, 2)", "current_setting('app.log')"
+        record = f"json_each_text(json_build_object('a', note({next(self.tags)}), 'b', 1))"
+        return self.pick(
+            f"SELECT {alone} {limit}",
+            f"SELECT {setting}, {items}, {setting} FROM t {limit}",
+            f"SELECT {record}, {items}, {record} FROM t {limit}",
+            f"SELECT (SELECT note(-1)), {items}, (SELECT note(x)) FROM t WHERE note(-2) > 0 {limit}",
+            f"SELECT {items} FROM t ORDER BY {self.pick('x', '-x', '-note(-1)')} {limit}",
+            f"SELECT {items} FROM t ORDER BY -x FETCH FIRST 1 ROW WITH TIES",
+            f"SELECT {items} FROM t ORDER BY 3, 1, 2 {limit}",
+            f"SELECT {self.scalar()}, {key}, {self.pick(self.scalar(), 'notes(-1, 1) + note(-2)')} FROM t ORDER BY 2 DESC {limit}",
+            f"SELECT DISTINCT {items} FROM t",
+            f"SELECT DISTINCT ON (x / 2) {items} FROM t ORDER BY x / 2, x DESC {limit}",
+            f"SELECT {self.items('count(*)::int')} FROM t {limit}",
+            f"SELECT {items} FROM t GROUP BY x ORDER BY -x {limit}",
+            f"SELECT {self.scalar()}, {self.set('x')}, {self.scalar()}, count(*) FROM t GROUP BY 3, 2, 1",
+            f"SELECT {items}, rank() OVER (ORDER BY -x) FROM t {limit}",
+            f"SELECT note(-1), {items}, rank() OVER (ORDER BY {self.pick('', key + ' DESC,')} note(-1)) FROM t {limit}",
+            f"SELECT note(-1), * FROM (SELECT {items} FROM t) q {limit}",
+            f"SELECT * FROM t, LATERAL (SELECT x, {items} {limit}) q",
+            f"INSERT INTO sink (c, a, b) VALUES ({alone}) RETURNING *, note(-1)",
+            f"INSERT INTO sink (c, a, b) SELECT {items} FROM t {limit} RETURNING *")
+
+
+def outcome(cursor, sql):
+    cursor.execute("SET app.log = ''")
+    return ask(cursor, sql), ask(cursor, "SELECT current_setting('app.log'), currval('s')")
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--seed", type=int, default=1)
+    parser.add_argument("--statements", type=int, default=300)
+    args, different = parser.parse_args(), 0
+    rng = random.Random(args.seed)
+    with Cluster(1) as cluster, Postgres() as postgres:
+        ours, theirs = connect(cluster.port), connect(postgres.port)
+        theirs.execute("SET jit = off; SET enable_memoize = off")
+        for cursor in ours, theirs:
+            cursor.execute(f"SET app.log = ''; {SCHEMA}; SELECT nextval('s')")
+        for _ in range(args.statements):
+            sql = Maker(rng).statement()
+            got, right = outcome(ours, sql), outcome(theirs, sql)
+            assert not isinstance(right[0], str), (sql, right)
+            if got != right:
+                different += report_difference(f"{sql}\n  sherd      {got[::-1]}\n  PostgreSQL {right[::-1]}", got)
+                for cursor in ours, theirs:
+                    cursor.execute("SELECT setval('s', 1)")
+    print(f"{args.statements} statements, {different} differ")
+    return int(different > 0)
+
+
+if __name__ == "__main__":
+    sys.exit(main())
