@@ -63,5 +63,6 @@ sherd_library(archive
   SOURCES
     archive/block.c archive/place.c archive/place_folder.c archive/place_s3.c archive/rows.c archive/backups.c
     archive/s3_credentials.c archive/s3_environment.c archive/s3_http.c archive/http.c archive/messages.c
+    archive/paged_list.c
   LINK sherd::api
   PRIVATE_LINK PkgConfig::OPENSSL PkgConfig::XXHASH PkgConfig::ZSTD PkgConfig::CURL)

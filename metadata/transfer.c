@@ -1,6 +1,7 @@
 /* See transfer.h. */
 #include "transfer.h"
 
+#include "api/paged_list.h"
 #include "api/pb.h"
 #include "base/catalog_memory.h"
 #include "base/check.h"
@@ -110,22 +111,44 @@ static struct status *call_once(struct fiber *f, struct meta_target to, enum rpc
     return st;
 }
 
+static size_t more_bytes(struct meta_target to)
+{
+    return to.more != NULL ? paged_list_bytes(to.more) : 0;
+}
+
+/* Packed messages of one type can be concatenated, which appends their lists. */
+static void append_more(struct meta_target to, uint32_t *io_next, struct buf *out)
+{
+    while (to.more != NULL && *io_next < paged_list_count(to.more) &&
+           out->len < meta_piece_bytes / 2) {
+        buf_put_slice(out, paged_list_get(to.more, (*io_next)++));
+    }
+}
+
 static struct status *send_change(struct fiber *f, struct meta_target to, const void *request,
                                   struct arena *a, void **out_reply)
 {
-    SCOPED_BUF(whole);
+    SCOPED_BUF(bytes);
+    size_t passed = 0; /* the offset of `bytes` in the change */
+    uint32_t next = 0;
     Sherd__V1__MetaPiece q = SHERD__V1__META_PIECE__INIT;
     Sherd__V1__MetaPiece *reply = NULL;
-    turn_on_thread(f, pack_aside, &(struct packing){request, &whole, 0});
+    turn_on_thread(f, pack_aside, &(struct packing){request, &bytes, 0});
     q.id = loop_random(fiber_loop(f));
-    q.total = whole.len;
+    q.total = bytes.len + more_bytes(to);
+    append_more(to, &next, &bytes);
     do {
         TRY(turn_share(f));
-        q.data = pb_bytes(piece_at(&whole, q.offset));
-        if (q.offset + q.data.len ==
-            q.total) { /* The last call lasts until the change is applied. */
+        if (q.offset == passed + bytes.len) {
+            passed = q.offset;
+            buf_clear(&bytes);
+            append_more(to, &next, &bytes);
+        }
+        q.data = pb_bytes(piece_at(&bytes, q.offset - passed));
+        /* The last call lasts until the change is applied. */
+        if (q.offset + q.data.len == q.total) {
             q.data = pb_bytes_in(a, pb_slice(q.data));
-            buf_deinit(&whole);
+            buf_deinit(&bytes);
         }
         TRY(call_once(f, to, RPC_META_PIECE, &q, a, (void **)&reply));
         q.offset += q.data.len;
@@ -155,7 +178,8 @@ static struct status *fetch_reply(struct fiber *f, struct meta_target to, uint64
 struct status *transfer_call(struct fiber *f, struct meta_target to, enum rpc_method m,
                              const void *request, struct arena *a, void **out_reply)
 {
-    if (m == RPC_META_TXN && meta_needs_pieces(to.rpc, pb_packed_size(request))) {
+    if (m == RPC_META_TXN &&
+        (more_bytes(to) > 0 || meta_needs_pieces(to.rpc, pb_packed_size(request)))) {
         return send_change(f, to, request, a, out_reply);
     }
     struct status *st = call_once(f, to, m, request, a, out_reply);

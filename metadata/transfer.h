@@ -31,6 +31,7 @@ struct meta_target {
     uint64_t node_id;
     uint32_t attempt_ms; /* for one message; UNKNOWN_OUTCOME after that */
     struct meta_client *client;
+    struct paged_list *more; /* see meta_txn_paged() */
 };
 
 /* One attempt of a call, of any size. */

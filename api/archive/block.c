@@ -124,6 +124,17 @@ struct status *decompress_bytes(struct slice packed, size_t bytes_max, struct bu
     return NULL;
 }
 
+struct status *decompress_next(struct slice *io_packed, struct buf *out)
+{
+    size_t len = ZSTD_findFrameCompressedSize(io_packed->data, io_packed->len);
+    if (ZSTD_isError(len)) {
+        return status_new(CORRUPT, "a compressed value is damaged");
+    }
+    TRY(decompress_bytes(slice_make(io_packed->data, len), UINT32_MAX, out));
+    *io_packed = slice_make(io_packed->data + len, io_packed->len - len);
+    return NULL;
+}
+
 static struct status *block_failed(const struct block_writer *w)
 {
     return status_new(INTERNAL, "could not make a block of file \"%s\"", w->name);

@@ -17,9 +17,13 @@
  *
  * For a large change that would block the loop for seconds. So the watch builds a *draft* of the next
  * snapshot first, while other fibers run, and all loops adopt it in the turn in which they get the change.
+ *
+ * An overlay may have deferred descriptors (deferred.h). Before a lookup reads the map, it loads those that
+ * could match. So lookups use entry_at() and scan(), and never the map itself.
  */
 #include "metadata/catalog.h"
 
+#include "base/account.h"
 #include "base/check.h"
 #include "base/log.h"
 #include "base/loops.h"
@@ -27,6 +31,7 @@
 #include "base/scoped.h"
 #include "base/turn.h"
 #include "client_impl.h"
+#include "deferred.h"
 #include "descriptors.h"
 #include "keys.h"
 #include "mentions.h"
@@ -57,6 +62,7 @@ enum name_kind {
     NAME_ACCESS = 'a',
     NAME_MEMBER = 'b', /* its database is the scope */
     NAME_ROLE = 'r',   /* its oid is the scope */
+    NAME_LOADED = 'l', /* marks the deferred item whose number is the scope */
 };
 
 struct catalog {
@@ -71,6 +77,12 @@ struct catalog {
     uint64_t previous_revision; /* of the snapshot that the cache has made this one from */
     bool has_name_clash;        /* catalog_overlay_rebase() has overwritten a name */
     struct omap changed;        /* the keys in which they differ */
+    struct deferred *deferred;  /* or NULL */
+    uint64_t
+        deferred_initials; /* a bit for the first byte of each of their names: see initial_bit() */
+    struct catalog *working; /* the present result of catalog_working_copy(), or NULL */
+    size_t working_keys;     /* its size at the previous call */
+    size_t working_step;     /* the most that it has grown between two calls */
 };
 
 struct catalog_cache {
@@ -248,7 +260,7 @@ static void each_name(struct catalog *c, struct omap_entry *e, name_fn fn)
         name_key(&name, NAME_ROLE, d->oid, slice_str(""));
         fn(c, buf_slice(&name), key);
     } else if (meta_key_has(key, META_PREFIX_TABLE)) {
-        const Sherd__V1__TableDesc *d = descriptor_message(e);
+        const Sherd__V1__TableDesc *d = e->object;
         name_key(&name, NAME_TABLE, d->schema_id, slice_str(d->name));
         fn(c, buf_slice(&name), key);
         for (size_t i = 0; i < d->n_indexes; i++) {
@@ -260,7 +272,7 @@ static void each_name(struct catalog *c, struct omap_entry *e, name_fn fn)
     }
     struct terms terms = {c, fn, key, &name};
     term(&terms, NAME_MEMBER, get_u32(omap_entry_value(e).data), "");
-    each_term(&terms, descriptor_message(e));
+    each_term(&terms, e->object);
     buf_deinit(&name);
 }
 
@@ -299,16 +311,21 @@ static void retired_release(struct catalog *c)
     c->retired = NULL;
 }
 
-static void put_entry_take(struct catalog *c, struct omap_entry *e)
+static void note_newest_index(struct catalog *c, const struct omap_entry *e)
 {
-    drop_key(c, omap_entry_key(e));
-    each_name(c, e, name_add);
     const Sherd__V1__TableDesc *t =
         meta_key_has(omap_entry_key(e), META_PREFIX_TABLE) ? e->object : NULL;
     for (size_t i = 0; t != NULL && i < t->n_indexes; i++) {
         uint64_t from = t->indexes[i]->usable_from;
         c->newest_index = from != UINT64_MAX && from > c->newest_index ? from : c->newest_index;
     }
+}
+
+static void put_entry_take(struct catalog *c, struct omap_entry *e)
+{
+    drop_key(c, omap_entry_key(e));
+    each_name(c, e, name_add);
+    note_newest_index(c, e);
     c->routines_stamp ^= stamp_of(e);
     omap_put_take(&c->map, e);
 }
@@ -325,6 +342,8 @@ static struct catalog *catalog_derive(const struct catalog *from)
         c->revision = from->revision;
         c->newest_index = from->newest_index;
         c->routines_stamp = from->routines_stamp;
+        c->deferred = deferred_ref(from->deferred);
+        c->deferred_initials = from->deferred_initials;
     }
     return c;
 }
@@ -335,9 +354,23 @@ struct catalog *catalog_ref(struct catalog *c)
     return c;
 }
 
+static void drop_working_copy(struct catalog *c)
+{
+    catalog_unref(c->working);
+    c->working = NULL;
+}
+
+static void drop_deferred(struct catalog *c)
+{
+    deferred_unref(c->deferred);
+    c->deferred = NULL;
+}
+
 void catalog_unref(struct catalog *c)
 {
     if (c != NULL && --c->refs == 0) {
+        drop_working_copy(c);
+        drop_deferred(c);
         retired_release(c);
         omap_deinit(&c->map);
         omap_deinit(&c->changed);
@@ -353,6 +386,8 @@ static void unref_aside(void *catalog)
 void catalog_release(struct fiber *f, struct catalog *c)
 {
     if (c->refs == 1 && c->map.count >= FREE_ASIDE_KEYS) {
+        drop_working_copy(c); /* These two belong to the loop. */
+        drop_deferred(c);
         turn_on_thread(f, unref_aside, c);
     } else {
         catalog_unref(c);
@@ -605,12 +640,94 @@ struct catalog_cache *catalog_cache_load(struct fiber *f, struct meta_client *c)
     return cc;
 }
 
+/* ---- loading deferred descriptors, which changes no result of a lookup ---- */
+
+enum { NAME_OFFSET = 6 }; /* in a name_key() */
+
+static bool is_deferrable(struct slice key)
+{
+    return meta_key_has(key, META_PREFIX_TABLE) || meta_key_has(key, META_PREFIX_SEQ);
+}
+
+/* Internal names begin with punctuation, and only those have to be told from the others. */
+static uint64_t initial_bit(uint8_t initial)
+{
+    return UINT64_C(1) << (initial >= '0' ? 0 : initial);
+}
+
+static bool is_loaded(const struct catalog *c, uint32_t item)
+{
+    SCOPED_BUF(mark);
+    name_key(&mark, NAME_LOADED, item, slice_str(""));
+    return omap_get(&c->map, buf_slice(&mark)) != NULL;
+}
+
+static void load_item(const struct catalog *snapshot, uint32_t item)
+{
+    struct catalog *c = (struct catalog *)(uintptr_t)snapshot;
+    if (!is_loaded(c, item)) {
+        SCOPED_BUF(mark);
+        name_key(&mark, NAME_LOADED, item, slice_str(""));
+        omap_put(&c->map, buf_slice(&mark), slice_str(""), 0);
+        put_entry_take(c, deferred_decode(c->deferred, item));
+    }
+}
+
+static void load_matching(const struct catalog *c, struct slice lookup_key)
+{
+    SCOPED_BUF(items);
+    deferred_find(c->deferred, lookup_key, &items);
+    for (size_t at = 0; at < items.len; at += sizeof(uint32_t)) {
+        load_item(c, get_u32(items.data + at));
+    }
+}
+
+static struct omap_entry *entry_at(const struct catalog *c, struct slice key)
+{
+    if (c->deferred != NULL) {
+        load_matching(c, key);
+    }
+    return omap_get(&c->map, key);
+}
+
+/* Whether the index may lack deferred descriptors that have a key with this prefix. It has only whole
+ * keys, and search terms up to the 0x00 behind the name. */
+static bool needs_all(const struct catalog *c, struct slice prefix)
+{
+    if (prefix.data[0] != 0) {
+        return is_deferrable(prefix);
+    }
+    return prefix.len == NAME_OFFSET ||
+           (prefix.data[prefix.len - 1] != 0 &&
+            (c->deferred_initials & initial_bit(prefix.data[NAME_OFFSET])) != 0);
+}
+
+static void scan(const struct catalog *c, struct slice prefix,
+                 bool (*fn)(void *ctx, struct omap_entry *e), void *ctx)
+{
+    if (c->deferred == NULL) {
+        omap_scan_prefix(&c->map, prefix, fn, ctx);
+        return;
+    }
+    if (needs_all(c, prefix)) {
+        for (uint32_t item = 0; item < deferred_count(c->deferred); item++) {
+            load_item(c, item);
+        }
+    } else {
+        load_matching(c, prefix);
+    }
+    struct omap stable; /* fn may load more. */
+    omap_copy(&stable, &c->map);
+    omap_scan_prefix(&stable, prefix, fn, ctx);
+    omap_deinit(&stable);
+}
+
 /* ---- lookups ---- */
 
 static const void *by_key(const struct catalog *c, struct slice key)
 {
-    struct omap_entry *e = omap_get(&c->map, key);
-    return e == NULL ? NULL : descriptor_message(e);
+    struct omap_entry *e = entry_at(c, key);
+    return e == NULL ? NULL : e->object;
 }
 
 static const void *by_id(const struct catalog *c, const char *prefix, uint64_t id, int id_bytes)
@@ -628,7 +745,7 @@ static const void *by_name(const struct catalog *c, enum name_kind kind, uint32_
 {
     struct buf key = {0};
     name_key(&key, kind, scope, name);
-    const struct omap_entry *e = omap_get(&c->map, buf_slice(&key));
+    const struct omap_entry *e = entry_at(c, buf_slice(&key));
     buf_deinit(&key);
     return e == NULL ? NULL : by_key(c, omap_entry_value(e));
 }
@@ -740,7 +857,7 @@ const Sherd__V1__RoleDesc *catalog_role_by_id(const struct catalog *c, uint32_t 
 
 uint64_t catalog_mod_revision(const struct catalog *c, struct slice meta_key)
 {
-    const struct omap_entry *e = omap_get(&c->map, meta_key);
+    const struct omap_entry *e = entry_at(c, meta_key);
     return e == NULL ? 0 : e->mod_revision;
 }
 
@@ -796,7 +913,7 @@ static void search(struct search s, enum name_kind kind, uint32_t oid, struct sl
     if (!is_prefix) {
         buf_put_u8(&prefix, 0);
     }
-    omap_scan_prefix(&s.c->map, buf_slice(&prefix), search_hit, &s);
+    scan(s.c, buf_slice(&prefix), search_hit, &s);
     buf_deinit(&prefix);
 }
 
@@ -891,7 +1008,7 @@ static const void *after_key(const struct catalog *c, struct buf *key, size_t pr
     buf_put_u8(key, 0);
     omap_scan(&c->map, buf_slice(key), keep_first, (void *)&e);
     return e != NULL && slice_has_prefix(omap_entry_key(e), slice_make(key->data, prefix_len))
-               ? descriptor_message(e)
+               ? e->object
                : NULL;
 }
 
@@ -932,13 +1049,13 @@ const Sherd__V1__ExtensionMember *catalog_next_member(const struct catalog *c, u
     static bool each_##name##_call(void *ctx, struct omap_entry *e)                                \
     {                                                                                              \
         struct each_##name *each = ctx;                                                            \
-        return each->fn(each->ctx, descriptor_message(e));                                         \
+        return each->fn(each->ctx, e->object);                                                     \
     }                                                                                              \
     void catalog_each_##name(const struct catalog *c, bool (*fn)(void *ctx, const type *d),        \
                              void *ctx)                                                            \
     {                                                                                              \
         struct each_##name each = {fn, ctx};                                                       \
-        omap_scan_prefix(&c->map, slice_str(prefix), each_##name##_call, &each);                   \
+        scan(c, slice_str(prefix), each_##name##_call, &each);                                     \
     }
 
 CATALOG_EACH(database, META_PREFIX_DB, Sherd__V1__DatabaseDesc)
@@ -964,8 +1081,7 @@ void catalog_each_table_in(const struct catalog *c, uint32_t schema_id,
 {
     struct buf prefix = {0};
     name_key(&prefix, NAME_TABLE, schema_id, slice_str(""));
-    omap_scan_prefix(&c->map, buf_slice(&prefix), table_by_name,
-                     &(struct schema_walk){c, {fn, ctx}});
+    scan(c, buf_slice(&prefix), table_by_name, &(struct schema_walk){c, {fn, ctx}});
     buf_deinit(&prefix);
 }
 
@@ -983,7 +1099,7 @@ bool catalog_has_names_in(const struct catalog *c, uint32_t schema_id)
     bool found = false;
     for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++) {
         name_key(&prefix, kinds[i], schema_id, slice_str(""));
-        omap_scan_prefix(&c->map, buf_slice(&prefix), note_found, &found);
+        scan(c, buf_slice(&prefix), note_found, &found);
     }
     buf_deinit(&prefix);
     return found;
@@ -1021,7 +1137,7 @@ void catalog_each_routine_named(const struct catalog *c, uint32_t database_id, c
     struct routine_search s = {c, {fn, ctx}};
     name_key(&prefix, NAME_ROUTINE, database_id, slice_str(name));
     buf_put_u8(&prefix, 0);
-    omap_scan_prefix(&c->map, buf_slice(&prefix), routine_hit, &s);
+    scan(c, buf_slice(&prefix), routine_hit, &s);
     buf_deinit(&prefix);
 }
 
@@ -1049,7 +1165,7 @@ void catalog_each_comment_of(const struct catalog *c, uint32_t class_id, uint32_
     struct each_comment each = {fn, ctx};
     meta_key(&prefix, META_PREFIX_COMMENT, class_id, 4);
     buf_put_u32(&prefix, object_id);
-    omap_scan_prefix(&c->map, buf_slice(&prefix), each_comment_call, &each);
+    scan(c, buf_slice(&prefix), each_comment_call, &each);
     buf_deinit(&prefix);
 }
 
@@ -1073,7 +1189,7 @@ void catalog_each_access_of(const struct catalog *c, uint32_t kind, uint32_t obj
     struct each_access each = {fn, ctx};
     meta_key(&prefix, META_PREFIX_ACCESS, kind, 4);
     buf_put_u32(&prefix, object);
-    omap_scan_prefix(&c->map, buf_slice(&prefix), each_access_call, &each);
+    scan(c, buf_slice(&prefix), each_access_call, &each);
     buf_deinit(&prefix);
 }
 
@@ -1095,25 +1211,119 @@ void catalog_overlay_put(struct catalog *c, struct slice key, struct slice value
     }
     struct omap_entry *e = descriptor_decode(key, value, catalog_mod_revision(c, key));
     ASSERT(e != NULL); /* our own process has packed it */
+    drop_working_copy(c);
     put_entry_take(c, e);
 }
 
-struct status *catalog_overlay_put_packed(struct fiber *f, struct catalog *c,
-                                          const Sherd__V1__MetaPut *put)
+static void name_defer(struct catalog *c, struct slice name, struct slice meta_key)
 {
-    struct slice key = pb_slice(put->key);
-    catalog_overlay_put(c, key, pb_slice(put->value));
-    if (meta_key_has(key, META_PREFIX_TABLE)) {
-        omap_put_take(&c->map, descriptor_packed(omap_get(&c->map, key), pb_slice(put->value)));
+    enum name_kind kind = name.data[1];
+    if (kind != NAME_TABLE && kind != NAME_SEQUENCE && kind != NAME_INDEX) {
+        name.len -= meta_key.len; /* It is a search term. */
+        c->deferred_initials |= initial_bit(name.data[NAME_OFFSET]);
     }
+    deferred_index(c->deferred, name);
+}
+
+struct status *catalog_overlay_defer(struct fiber *f, struct catalog *c,
+                                     const Sherd__V1__MetaPut *put)
+{
+    struct slice key = pb_slice(put->key), value = pb_slice(put->value);
+    if (!is_deferrable(key)) {
+        catalog_overlay_put(c, key, value);
+        return turn_share(f);
+    }
+    struct omap_entry *e = descriptor_decode(key, value, catalog_mod_revision(c, key));
+    ASSERT(e != NULL);
+    catalog_overlay_delete(c, key);
+    c->deferred = c->deferred != NULL ? c->deferred : deferred_create();
+    ASSERT(!deferred_is_shared(c->deferred));
+    deferred_add(c->deferred, key, value, e->mod_revision);
+    each_name(c, e, name_defer);
+    note_newest_index(c, e);
+    omap_entry_unref(e);
+    TRY(account_check(account_current(), 0));
     return turn_share(f);
+}
+
+static void release_entry(void *entry)
+{
+    omap_entry_unref(entry);
+}
+
+/* NULL if the item has been loaded, since it may then have been replaced or deleted. */
+static struct omap_entry *decode_briefly(const struct catalog *c, uint32_t item, struct arena *a)
+{
+    struct omap_entry *e = is_loaded(c, item) ? NULL : deferred_decode(c->deferred, item);
+    arena_on_free(a, release_entry, e);
+    return e;
 }
 
 const Sherd__V1__TableDesc *catalog_table_briefly(const struct catalog *c, uint32_t id,
                                                   struct arena *a)
 {
-    struct omap_entry *e = omap_get(&c->map, meta_key_in(a, META_PREFIX_TABLE, id, 4));
-    return e == NULL ? NULL : descriptor_message_in(e, a);
+    SCOPED_BUF(items);
+    struct slice key = meta_key_in(a, META_PREFIX_TABLE, id, 4);
+    struct omap_entry *e = omap_get(&c->map, key);
+    if (e != NULL || c->deferred == NULL) {
+        return e != NULL ? e->object : NULL;
+    }
+    deferred_find(c->deferred, key, &items);
+    for (size_t at = 0; at < items.len; at += sizeof(uint32_t)) {
+        e = decode_briefly(c, get_u32(items.data + at), a);
+        if (e != NULL && slice_eq(omap_entry_key(e), key)) {
+            return e->object;
+        }
+    }
+    return NULL;
+}
+
+static void release_catalog(void *c)
+{
+    catalog_unref(c);
+}
+
+struct catalog *catalog_working_copy(struct catalog *c, struct arena *a)
+{
+    enum { LOADED_KEYS_MAX = 2048 };
+    /* The limit allows for what a single table needs. Otherwise every partition would load its parent. */
+    if (c->working != NULL) {
+        size_t step = c->working->map.count - c->working_keys;
+        c->working_step = step > c->working_step ? step : c->working_step;
+        if (c->working->map.count > c->map.count + LOADED_KEYS_MAX + 2 * c->working_step) {
+            drop_working_copy(c);
+        }
+    }
+    c->working = c->working != NULL ? c->working : catalog_overlay(c);
+    c->working_keys = c->working->map.count;
+    arena_on_free(a, release_catalog, catalog_ref(c->working));
+    return c->working;
+}
+
+void catalog_each_briefly(const struct catalog *c, uint32_t database_id,
+                          bool (*fn)(void *ctx, struct slice key, const void *descriptor),
+                          void *ctx)
+{
+    SCOPED_BUF(members);
+    SCOPED_BUF(items);
+    struct catalog *copy = catalog_derive(c); /* fn may load more into c. */
+    name_key(&members, NAME_MEMBER, database_id, slice_make("", 1));
+    if (copy->deferred != NULL) {
+        deferred_find(copy->deferred, buf_slice(&members), &items);
+    }
+    bool goes_on = true;
+    for (size_t at = 0; goes_on && at < items.len; at += sizeof(uint32_t)) {
+        SCOPED_ARENA(a);
+        const struct omap_entry *e = decode_briefly(copy, get_u32(items.data + at), a);
+        if (e != NULL && get_u32(omap_entry_value(e).data) == database_id) {
+            goes_on = fn(ctx, omap_entry_key(e), e->object);
+        }
+    }
+    drop_deferred(copy);
+    if (goes_on) {
+        catalog_each_in_database(copy, database_id, fn, ctx);
+    }
+    catalog_unref(copy);
 }
 
 /* No name or search term depends on these two fields. */
@@ -1122,8 +1332,9 @@ void catalog_overlay_lock(struct catalog *c, uint32_t table_id, uint64_t version
     SCOPED_BUF(key);
     ASSERT(catalog_is_overlay(c->revision));
     meta_key(&key, META_PREFIX_TABLE, table_id, 4);
-    struct omap_entry *old = omap_get(&c->map, buf_slice(&key));
+    struct omap_entry *old = entry_at(c, buf_slice(&key));
     ASSERT(old != NULL);
+    drop_working_copy(c);
     omap_put_take(&c->map, descriptor_with_lock(old, version, 0));
 }
 
@@ -1135,7 +1346,10 @@ size_t catalog_change_count(const struct catalog *c)
 void catalog_overlay_delete(struct catalog *c, struct slice key)
 {
     ASSERT(catalog_is_overlay(c->revision));
-    drop_key(c, key);
+    drop_working_copy(c);
+    if (entry_at(c, key) != NULL) {
+        drop_key(c, key);
+    }
 }
 
 struct rebase {
@@ -1178,6 +1392,7 @@ bool catalog_overlay_rebase(struct catalog *overlay, const struct catalog *to,
                             bool (*is_own)(void *ctx, struct slice key), void *ctx)
 {
     ASSERT(catalog_is_overlay(overlay->revision));
+    ASSERT(overlay->deferred == NULL && overlay->working == NULL);
     struct rebase r = {overlay, to, is_own, ctx, false};
     omap_scan(&to->changed, slice_make(NULL, 0), rebase_key, &r);
     r.puts = true;

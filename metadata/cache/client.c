@@ -20,6 +20,7 @@
  */
 #include "client_impl.h"
 
+#include "api/paged_list.h"
 #include "base/catalog_memory.h"
 #include "base/check.h"
 #include "base/failpoint.h"
@@ -140,21 +141,22 @@ static uint32_t extra_ms_for(const struct meta_client *c, enum rpc_method m, con
                                                        : 0;
 }
 
-struct status *client_call(struct fiber *f, struct meta_client *c, enum rpc_method m,
-                           const void *request, uint32_t attempt_ms, struct arena *arena,
-                           void **out_reply)
+static struct status *call_leader(struct fiber *f, struct meta_client *c, enum rpc_method m,
+                                  const void *request, struct paged_list *more, uint32_t attempt_ms,
+                                  struct arena *arena, void **out_reply)
 {
     uint64_t began_ns = loop_now_ns(c->loop);
     size_t failures = 0;
     size_t hops = 0;
     uint32_t extra_ms = extra_ms_for(c, m, request);
+    extra_ms += more != NULL ? transfer_extra_ms(paged_list_bytes(more)) : 0;
     for (;;) {
         size_t round = 0;
         uint64_t target = c->leader != 0 ? c->leader : candidate_pick(c, &round);
         if (target == 0) {
             return status_new(UNAVAILABLE, "no metadata node is known");
         }
-        struct meta_target to = {c->rpc, target, attempt_ms + extra_ms, c};
+        struct meta_target to = {c->rpc, target, attempt_ms + extra_ms, c, more};
         struct status *st = transfer_call(f, to, m, request, arena, out_reply);
         if (st == NULL) {
             c->leader = target;
@@ -191,6 +193,13 @@ struct status *client_call(struct fiber *f, struct meta_client *c, enum rpc_meth
         WAITS_FOR(f, TIME_NO_REPLY, 0);
         TRY(fiber_sleep(f, sleep_ns / 2 + loop_random_below(c->loop, sleep_ns / 2 + 1)));
     }
+}
+
+struct status *client_call(struct fiber *f, struct meta_client *c, enum rpc_method m,
+                           const void *request, uint32_t attempt_ms, struct arena *arena,
+                           void **out_reply)
+{
+    return call_leader(f, c, m, request, NULL, attempt_ms, arena, out_reply);
 }
 
 uint64_t meta_leader_hint(const struct meta_client *c)
@@ -912,13 +921,20 @@ struct status *meta_txn(struct fiber *f, struct meta_client *c,
                         const Sherd__V1__MetaTxnRequest *request, bool *out_succeeded,
                         uint64_t *out_revision)
 {
+    return meta_txn_paged(f, c, request, NULL, out_succeeded, out_revision);
+}
+
+struct status *meta_txn_paged(struct fiber *f, struct meta_client *c,
+                              const Sherd__V1__MetaTxnRequest *request, struct paged_list *more,
+                              bool *out_succeeded, uint64_t *out_revision)
+{
     Sherd__V1__MetaTxnRequest copy = *request;
     if (copy.request_id == 0) {
         copy.request_id = request_id_make(c);
     }
     struct arena *a = arena_create(0);
     void *message;
-    struct status *st = client_call(f, c, RPC_META_TXN, &copy, META_ATTEMPT_MS, a, &message);
+    struct status *st = call_leader(f, c, RPC_META_TXN, &copy, more, META_ATTEMPT_MS, a, &message);
     if (st == NULL) {
         const Sherd__V1__MetaTxnReply *reply = message;
         *out_succeeded = reply->succeeded;

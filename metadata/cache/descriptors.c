@@ -40,9 +40,6 @@ static void desc_free(void *object)
 static void table_free(void *object)
 {
     struct decoded_table *x = object;
-    if (x == NULL) {
-        return;
-    }
     mem_free(x->row_type);
     if (x->original != NULL) {
         omap_entry_unref(x->original);
@@ -118,7 +115,7 @@ struct omap_entry *descriptor_of(struct omap_entry *packed)
 struct omap_entry *descriptor_with_lock(struct omap_entry *table, uint64_t version,
                                         uint64_t changing_job)
 {
-    const struct decoded_table *from = descriptor_message(table);
+    const struct decoded_table *from = table->object;
     struct decoded_table *x = MEM_NEW(struct decoded_table);
     x->table = from->table;
     x->table.version = version;
@@ -195,44 +192,6 @@ bool descriptors_add_hidden(struct fiber *f, const struct omap *space, struct om
         }
     }
     return !x.is_cancelled;
-}
-
-/* ---- packed tables ---- */
-
-struct omap_entry *descriptor_packed(const struct omap_entry *table, struct slice value)
-{
-    SCOPED_BUF(bytes);
-    buf_put_slice(&bytes, omap_entry_value(table));
-    buf_put_slice(&bytes, value);
-    struct omap_entry *e =
-        omap_entry_create(omap_entry_key(table), buf_slice(&bytes), table->mod_revision);
-    e->object_free = table_free;
-    return e;
-}
-
-static void *unpack_table(const struct omap_entry *e)
-{
-    struct slice bytes =
-        slice_make(omap_entry_value(e).data + sizeof(uint32_t), e->value_len - sizeof(uint32_t));
-    void *table = message_decode(&sherd__v1__table_desc__descriptor, bytes);
-    ASSERT(table != NULL);
-    return table;
-}
-
-const void *descriptor_message(struct omap_entry *e)
-{
-    void *message = __atomic_load_n(&e->object, __ATOMIC_ACQUIRE);
-    return message != NULL ? message : set_once(&e->object, unpack_table(e), table_free);
-}
-
-const void *descriptor_message_in(struct omap_entry *e, struct arena *a)
-{
-    void *message = __atomic_load_n(&e->object, __ATOMIC_ACQUIRE);
-    if (message == NULL) {
-        message = unpack_table(e);
-        arena_on_free(a, table_free, message);
-    }
-    return message;
 }
 
 /* ---- row types ---- */

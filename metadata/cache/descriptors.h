@@ -1,7 +1,7 @@
 /*
  * The decoded descriptors of catalog snapshots. Each is a map entry under its metadata key, with the id of
  * its database as the value and the message as the object. An entry that is returned is a new
- * reference. A *packed* table has its bytes behind that id instead, and is decoded when it is first used.
+ * reference.
  *
  * Thread rule: any thread. The loops of a node share them.
  */
@@ -23,12 +23,6 @@ struct omap_entry *descriptor_if_relocked(struct omap_entry *old, struct omap_en
 /* A shallow copy of a table with these two fields replaced. */
 struct omap_entry *descriptor_with_lock(struct omap_entry *table, uint64_t version,
                                         uint64_t changing_job);
-/* The packed form of a table that has been decoded from `value`. */
-struct omap_entry *descriptor_packed(const struct omap_entry *table, struct slice value);
-/* The message, which lives as long as the entry. */
-const void *descriptor_message(struct omap_entry *e);
-/* The same, but a packed table stays packed, and the result lives only as long as the arena too. */
-const void *descriptor_message_in(struct omap_entry *e, struct arena *a);
 /* The composite type of a table's rows. It lives as long as the table, which must be such an object. */
 const Sherd__V1__TypeDesc *descriptor_row_type(const Sherd__V1__TableDesc *table);
 

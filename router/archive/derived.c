@@ -10,6 +10,7 @@
 #include "catalog/extensions/reference_systems.h"
 #include "catalog/names.h"
 #include "exec/exec.h"
+#include "metadata/large_catalog.h"
 #include "session/internal.h"
 #include "sql/acl_item.h"
 
@@ -124,14 +125,14 @@ struct derived *derived_open(struct fiber *f, const struct restore *x,
     w->ids = id_map_for_values(&x->ids, x->plan->is_of_other_cluster);
     w->io = (struct type_io){.names = &database_names, .names_ctx = &w->env};
     w->env = (struct plan_env){.router = x->d->router,
-                               .catalog = x->d->catalog,
+                               .catalog = catalog_working_copy(x->d->catalog, a),
                                .database_id = t->database_id,
                                .io = &w->io,
                                .role = ROLE_FIRST,
                                .is_replica = true,
                                .fires_no_triggers = true};
     w->eval = reference_eval_ctx(a, &w->env, NULL);
-    w->has_constants = table_computes_with_ids(t, find_in_catalog, x->d->catalog);
+    w->has_constants = table_computes_with_ids(t, find_in_catalog, w->env.catalog);
     w->is_changed = ARENA_ARRAY(a, bool, t->n_columns);
     w->row = (struct batch){.ncols = (int)t->n_columns, .nrows = 1, .cap = 1};
     w->row.cols = ARENA_ARRAY(a, struct datum *, t->n_columns);

@@ -6,7 +6,6 @@
 #include "api/archive_messages.h"
 #include "base/catalog_memory.h"
 #include "base/log.h"
-#include "metadata/large_catalog.h"
 #include "metadata/timestamps.h"
 
 #define RETRY_MS (DAY_MS / 4) /* after a verification that has come to no verdict */
@@ -91,7 +90,7 @@ struct status *health_verify(struct fiber *f, struct router *r, const char *url,
     const char *name = archive_at(r, a, url);
     v->check = verify_rows;
     TRY(place_open(f, a, url, &r->config->backup, &p));
-    place_set_filter(p, catalog_sharing(r->meta, a));
+    place_page_tables(p, r->meta, a);
     struct status *st = backups_verify_as(f, p, v);
     if (st == NULL && name != NULL) {
         st = find_last(f, r, p, name, v);

@@ -1,6 +1,8 @@
 /* See objects.h. */
 #include "objects.h"
 
+#include "api/archive_messages.h"
+#include "api/paged_list.h"
 #include "base/check.h"
 #include "base/turn.h"
 #include "catalog/acl.h"
@@ -8,6 +10,7 @@
 #include "catalog/routine.h"
 #include "catalog/versions.h"
 #include "metadata/key_kinds.h"
+#include "metadata/large_catalog.h"
 #include "patch.h"
 
 /* ---- maps of ids ---- */
@@ -65,6 +68,66 @@ static uint32_t map_or_retire(const void *map, uint32_t oid)
 struct value_ids id_map_for_values(const struct id_map *map, bool is_of_other_cluster)
 {
     return (struct value_ids){id_map_oid, is_of_other_cluster ? map_or_retire : id_map_oid, map};
+}
+
+/* ---- the entries of a manifest ---- */
+
+/* It is told from a plain entry by its value, which is empty and points to the entry itself. */
+struct paged_entry {
+    Sherd__V1__ArchiveEntry entry;
+    struct paged_list *list;
+    uint32_t item;
+};
+
+struct table_paging {
+    struct meta_client *meta;
+    struct pb_filter sharing;
+    struct arena *arena; /* of the manifest that is being read, and of its list; or NULL */
+    struct paged_list *list;
+};
+
+static void forget_list(void *paging)
+{
+    ((struct table_paging *)paging)->arena = NULL;
+}
+
+static struct status *unpack_paged(const void *ctx, struct arena *a, struct slice bytes, void **out)
+{
+    SCOPED_ARENA(scratch);
+    struct table_paging *x = (struct table_paging *)(uintptr_t)ctx;
+    Sherd__V1__ArchiveEntry *e = NULL;
+    struct slice here;
+    TRY(pb_unpack(x->sharing.type, scratch, bytes, (void **)&e));
+    if (key_info_of(pb_slice(e->key))->kind != KEY_KIND_TABLE || e->base.n_unknown_fields > 0 ||
+        (meta_get(x->meta, pb_slice(e->key), &here, NULL) && slice_eq(here, pb_slice(e->value)))) {
+        return x->sharing.unpack(x->sharing.ctx, a, bytes, out);
+    }
+    if (x->arena != a) {
+        x->arena = a;
+        x->list = paged_list_create(a);
+        arena_on_free(a, forget_list, x);
+    }
+    struct paged_entry *paged = *out = ARENA_NEW(a, struct paged_entry);
+    *paged = (struct paged_entry){*e, x->list, paged_list_add(x->list, pb_slice(e->value))};
+    paged->entry.key = pb_bytes_in(a, pb_slice(e->key));
+    paged->entry.value = (ProtobufCBinaryData){.data = (uint8_t *)paged};
+    return arena_reserve(a, 0);
+}
+
+void place_page_tables(struct place *p, struct meta_client *meta, struct arena *a)
+{
+    struct table_paging *x = ARENA_NEW(a, struct table_paging);
+    *x = (struct table_paging){.meta = meta, .sharing = catalog_sharing(meta, a)};
+    place_set_filter(p, (struct pb_filter){x->sharing.type, unpack_paged, x});
+}
+
+struct slice entry_value(const Sherd__V1__ArchiveEntry *e)
+{
+    if (e->value.data != (const uint8_t *)e) {
+        return pb_slice(e->value);
+    }
+    const struct paged_entry *paged = (const struct paged_entry *)e;
+    return paged_list_get(paged->list, paged->item);
 }
 
 /* ---- descriptors ---- */
@@ -178,15 +241,16 @@ struct status *object_read(struct arena *a, const Sherd__V1__ArchiveEntry *e, st
         return status_new(UNSUPPORTED, "backups of this release know no objects of kind \"%.*s\"",
                           (int)strcspn(text, "/"), text);
     }
-    *out = (struct object){.kind = kind, .name = "", .owner = "", .bytes = pb_slice(e->value)};
+    *out = (struct object){.kind = kind, .name = "", .owner = "", .entry = e};
+    struct slice bytes = entry_value(e);
     out->key = key;
-    struct key_ids ids = key_ids_of(key, out->bytes);
+    struct key_ids ids = key_ids_of(key, bytes);
     out->id = ids.object;
     out->database_id = ids.database;
     if (e->is_absent) {
         return NULL;
     }
-    TRY(pb_unpack(info->type, a, out->bytes, (void **)&out->message));
+    TRY(pb_unpack(info->type, a, bytes, (void **)&out->message));
     out->id = kind == KIND_ROLE ? out->role->oid : out->id;
     copy_field(out->message, "database_id", &out->database_id, sizeof(out->database_id));
     copy_field(out->message, "schema_id", &out->schema_id, sizeof(out->schema_id));
@@ -211,8 +275,8 @@ struct decoded_tables {
 
 struct packed_table {
     struct decoded_tables *all;
-    ProtobufCBinaryData bytes;
-    uint8_t *patch; /* what has changed since `bytes`; or NULL */
+    const Sherd__V1__ArchiveEntry *entry;
+    uint8_t *patch; /* what has changed in the entry's value; or NULL */
     uint32_t patch_len, room;
     bool is_finished;
     ProtobufCMessage *decoded; /* or NULL */
@@ -230,8 +294,9 @@ ProtobufCMessage *object_message(const struct object *o)
     if (t != NULL && t->decoded == NULL) { /* objects_step() checks the memory limit. */
         ProtobufCAllocator allocator = {scratch_alloc, pb_free_nothing, t->all->scratch};
         SCOPED_BUF(patched);
-        patch_apply(pb_slice(t->bytes), slice_make(t->patch, t->patch_len), &patched);
-        struct slice bytes = t->patch != NULL ? buf_slice(&patched) : pb_slice(t->bytes);
+        struct slice original = entry_value(t->entry);
+        patch_apply(original, slice_make(t->patch, t->patch_len), &patched);
+        struct slice bytes = t->patch != NULL ? buf_slice(&patched) : original;
         t->decoded = protobuf_c_message_unpack(&sherd__v1__table_desc__descriptor, &allocator,
                                                bytes.len, bytes.data);
         ASSERT(t->decoded != NULL);
@@ -253,7 +318,7 @@ static void table_pack(struct packed_table *t)
         return;
     }
     SCOPED_BUF(patch);
-    patch_make(pb_slice(t->bytes), pb_pack_in(t->decoded, t->all->scratch), &patch);
+    patch_make(entry_value(t->entry), pb_pack_in(t->decoded, t->all->scratch), &patch);
     t->patch_len = (uint32_t)patch.len;
     if (t->patch_len > t->room) {
         t->room = t->patch_len;
@@ -267,9 +332,7 @@ struct slice object_finish(const struct object *o, struct arena *a)
     struct slice bytes = pb_pack_in(object_message(o), a);
     struct packed_table *t = o->packed;
     if (t != NULL) {
-        t->bytes = pb_bytes(bytes);
-        t->patch = NULL;
-        t->patch_len = 0;
+        table_pack(t);
         t->is_finished = true;
     }
     return bytes;
@@ -302,7 +365,7 @@ static struct status *read_packed(struct decoded_tables *all, const Sherd__V1__A
     out->owner = arena_strdup(all->lasting, out->owner);
     out->message = NULL;
     out->packed = ARENA_NEW(all->lasting, struct packed_table);
-    *out->packed = (struct packed_table){.all = all, .bytes = e->value};
+    *out->packed = (struct packed_table){.all = all, .entry = e};
     return NULL;
 }
 

@@ -59,7 +59,8 @@ struct object {
     /* As in the backup, whatever is done to the descriptor; 0 and "" where it has none. */
     uint32_t id, database_id, schema_id, parent_id, colocate_with;
     const char *name, *owner;
-    struct slice key, bytes;
+    struct slice key;
+    const Sherd__V1__ArchiveEntry *entry; /* see entry_value() */
     uint32_t part_of; /* RESTORE TABLE: the table that has brought this partition or sequence */
     bool is_taken;
     bool has_rows; /* a table whose rows the restore writes */
@@ -74,6 +75,12 @@ struct objects {
     int n, cap;
 };
 
+/* From now on, the tables in the manifests that are read from the place share their bytes with the node's
+ * cache, or else are kept in compressed pages. `a` must outlive those manifests. */
+void place_page_tables(struct place *p, struct meta_client *meta, struct arena *a);
+/* The value of any entry, also of such a manifest. It is valid until the next call. */
+struct slice entry_value(const Sherd__V1__ArchiveEntry *e);
+
 /* Of an absent entry only kind and, from the key, perhaps the id. */
 struct status *object_read(struct arena *a, const Sherd__V1__ArchiveEntry *e,
                            struct object *out) STATUS_MUST_CHECK;
@@ -84,7 +91,7 @@ ProtobufCMessage *object_message(const struct object *o);
 Sherd__V1__TableDesc *object_table(const struct object *o);
 /* Between two objects of a pass over all: may pack the tables again, and let other fibers run. */
 struct status *objects_step(struct fiber *f, const struct objects *all) STATUS_MUST_CHECK;
-/* The bytes of the descriptor, which must not change afterwards. `a` is the arena of the objects. */
+/* The bytes of the descriptor, which must not change afterwards. */
 struct slice object_finish(const struct object *o, struct arena *a);
 bool table_stores_rows(const Sherd__V1__TableDesc *t);
 

@@ -336,19 +336,10 @@ static struct status *remove_part(struct ddl *d, const Sherd__V1__OmittedIndex *
 struct status *omitted_remove(struct restore *x, const struct job_run *run,
                               struct status ***out_warnings)
 {
-    Sherd__V1__MetaTxnRequest *change = x->plan->change;
-    struct key_set gone;
-    key_set_init(&gone, x->d->a);
     *out_warnings = ARENA_ARRAY(x->d->a, struct status *, run->job->n_omitted + 1);
     for (size_t i = 0; i < run->job->n_omitted; i++) {
-        TRY(remove_part(x->d, run->job->omitted[i], &gone, *out_warnings + i));
+        TRY(remove_part(x->d, run->job->omitted[i], &x->omitted_keys, *out_warnings + i));
     }
-    size_t kept = 0;
-    for (size_t i = 0; i < change->n_puts; i++) {
-        change->puts[kept] = change->puts[i];
-        kept += gone.count == 0 || key_set_find(&gone, pb_slice(change->puts[i]->key)) == NULL;
-    }
-    change->n_puts = kept;
     return NULL;
 }
 

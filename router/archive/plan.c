@@ -1,6 +1,7 @@
 /* What a restore takes, and under which ids: see plan.h. */
 #include "branch.h"
 #include "derived.h"
+#include "plan_record.h"
 #include "restore_schedules.h"
 
 #include "catalog/acl.h"
@@ -8,7 +9,6 @@
 
 #include "ddl/publication/strict.h"
 #include "schema/logging.h"
-#include "api/archive_messages.h"
 #include "base/buggify.h"
 #include "base/log.h"
 #include "base/order.h"
@@ -663,7 +663,7 @@ static struct status *old_form(struct arena *a, const struct object *o, Protobuf
 {
     SCOPED_ARENA(scratch);
     Sherd__V1__TableDesc *t;
-    TRY(pb_unpack(&sherd__v1__table_desc__descriptor, scratch, o->bytes, (void **)&t));
+    TRY(pb_unpack(&sherd__v1__table_desc__descriptor, scratch, entry_value(o->entry), (void **)&t));
     t->n_indexes = 1;
     t->n_constraints = t->n_policies = t->n_sources = t->n_triggers = t->n_published = 0;
     t->index_code = NULL;
@@ -680,11 +680,15 @@ static struct status *old_form(struct arena *a, const struct object *o, Protobuf
 
 /* Buckets get their shards `now`, before the rows come. */
 static struct status *add_rows(struct planning *p, const struct object *o, struct ddl *now,
-                               Sherd__V1__RestorePlan *plan)
+                               struct plan_writer *w)
 {
     const Sherd__V1__TableDesc *t = object_table(o);
     uint32_t job;
-    TRY(o->has_rows ? old_form(now->a, o, &plan->tables[plan->n_tables++]) : NULL);
+    if (o->has_rows) {
+        TRY(ARENA_ROOM(w->change->a, &w->tables));
+        TRY(old_form(w->change->a, o, &w->tables.v[w->tables.n++]));
+        TRY(plan_writer_step(w));
+    }
     index_buckets_request(now, t);
     if (t->sharding != SHERD__V1__SHARDING__SHARDING_RANGE) {
         TRY(ddl_allocate(now, 1, &job));
@@ -701,6 +705,7 @@ static bool gets_storage(const struct planning *p, const struct object *o)
            table_stores_rows(object_table(o));
 }
 
+/* It leaves out those of relations. */
 static struct status *put_objects(struct planning *p)
 {
     EACH_OBJECT(o, p)
@@ -716,27 +721,38 @@ static struct status *put_objects(struct planning *p)
         if (borrowed != NULL) {
             object_table(o)->version = borrowed->version;
         }
-        TRY(o->is_taken && !(p->wish->is_dry && object_is_of_relation(o)) ? object_put(p, o) : NULL);
+        p->has_index_code |= o->is_taken && o->kind == KIND_TABLE && object_table(o)->index_code != NULL;
+        TRY(o->is_taken && !object_is_of_relation(o) ? object_put(p, o, p->d) : NULL);
         TRY(plan_step(p));
     }
     ASSERT(p->replaced.count == 0 || (p->wish->copy == NULL && p->wish->level != LEVEL_TABLE &&
                                       p->wish->level != LEVEL_WHOLE));
     delete_replaced(p);
-    return p->wish->is_dry ? NULL : renew_index_code(p);
+    return NULL;
+}
+
+static struct status *put_relations(struct planning *p, struct plan_writer *w)
+{
+    TRY(renew_index_code(p));
+    EACH_OBJECT(o, p)
+    {
+        if (o->is_taken && object_is_of_relation(o)) {
+            TRY(object_put(p, o, w->change));
+            TRY(plan_writer_step(w));
+            TRY(plan_step(p));
+        }
+    }
+    return NULL;
 }
 
 /* A reservation that does not fit would make other statements fail, so it checks first. It checks again
  * afterwards, so that of two concurrent restores at least one sees the other. */
-static struct status *reserve_memory(const struct planning *p, struct job_run *run)
+static struct status *reserve_memory(const struct planning *p, const struct plan_writer *w,
+                                     struct job_run *run)
 {
     const struct ddl *d = p->d;
     uint64_t bytes = 0;
-    for (size_t i = 0; i < d->change.txn.n_puts; i++) {
-        const Sherd__V1__MetaPut *put = d->change.txn.puts[i];
-        bytes += catalog_key_bytes(pb_slice(put->key), pb_slice(put->value));
-        bytes += p->wish->is_branch ? put->value.len : 0; /* A branch keeps its first definitions. */
-        TRY(i % TURN_LOOK_EACH == TURN_LOOK_EACH - 1 ? turn_share(d->f) : NULL);
-    }
+    TRY(plan_writer_measure(w, &bytes));
     uint32_t mb = catalog_reservation_mb(d->router->meta, bytes);
     TRY(catalog_check_memory(d->f, d->router->meta, mb));
     run->job->reserved_mb = mb;
@@ -747,21 +763,6 @@ static struct status *reserve_memory(const struct planning *p, struct job_run *r
     return catalog_check_memory(d->f, d->router->meta, catalog_reserved_mb(d->router->meta));
 }
 
-/* Every node keeps the record until it has decoded the new objects, so a large one is compressed. */
-static struct status *put_plan(struct ddl *d, uint64_t job, const Sherd__V1__RestorePlan *plan)
-{
-    Sherd__V1__RestorePlan small = SHERD__V1__RESTORE_PLAN__INIT;
-    if (version_has(meta_version(d->router->meta), FEATURE_LARGE_CATALOGS) &&
-        pb_packed_size(plan) >= COMPRESS_BYTES_MIN) {
-        TRY(message_compress(d->f, plan, d->a, &small.compressed));
-        small.ids = plan->ids;
-        small.n_ids = plan->n_ids;
-        plan = &small;
-    }
-    ddl_put(d, key_id8(d, KEY_PLAN, job), plan);
-    return NULL;
-}
-
 static struct status *store(struct planning *p, struct job_run *run)
 {
     SCOPED_CHANGE(now, p->d->f, run->router);
@@ -769,18 +770,18 @@ static struct status *store(struct planning *p, struct job_run *run)
     plan.manifest = arena_strdup(now.a, p->wish->manifest_name);
     plan.moment = p->wish->moment;
     plan.is_of_other_cluster = p->wish->is_of_other_cluster;
-    plan.change = &p->d->change.txn;
-    plan.tables = ARENA_ARRAY(now.a, ProtobufCBinaryData, p->all.n);
     plan.ids = ARENA_ARRAY(now.a, uint32_t, 2 * p->ids.count + 1);
     plan.roles = ARENA_ARRAY(now.a, uint32_t, p->roles.count + 1);
     TRY(p->wish->is_branch ? branch_plan(p, now.a, &plan.branch) : NULL);
     TRY(put_objects(p));
-    TRY(run->job->is_trial ? NULL : reserve_memory(p, run)); /* A trial is never published. */
+    struct plan_writer *w = plan_writer_create(p->d, p->wish->is_branch);
+    TRY(put_relations(p, w));
+    TRY(run->job->is_trial ? NULL : reserve_memory(p, w, run)); /* A trial is never published. */
     for (int pass = 0; pass < 2; pass++) { /* See restore_slices() for the order. */
         EACH_OBJECT(o, p)
         {
             if (table_has_trait(p, o, TRAIT_READ_BY_INDEXES) == (pass == 0) && gets_storage(p, o)) {
-                TRY(add_rows(p, o, &now, &plan));
+                TRY(add_rows(p, o, &now, w));
             }
             TRY(plan_step(p));
         }
@@ -802,7 +803,7 @@ static struct status *store(struct planning *p, struct job_run *run)
     for (size_t i = 0; i < plan.n_role_names; i++) {
         plan.role_names[i] = arena_strdup(now.a, role_name(p->d->catalog, plan.roles[i]));
     }
-    TRY(put_plan(&now, run->job->id, &plan));
+    TRY(plan_writer_finish(w, &plan, &now, run->job->id));
     TRY(job_own(&now, run));
     if (p->wish->is_branch && bug_on(BUG_BRANCH_HOLD_GAP)) {
         hold_release(&now, run->job->id);

@@ -67,7 +67,7 @@ struct planning {
     struct id_map traits;     /* id of a special table in the backup: its enum table_trait */
     struct id_map settings;   /* id of a database here: 1 + index of its settings */
     struct catalog *original; /* RESTORE TABLE: the tables' database in the backup */
-    bool has_index_code;      /* of a table that has been put */
+    bool has_index_code;      /* of a table that is taken */
 };
 
 #define EACH_OBJECT(o, p)                                                                          \
@@ -126,10 +126,12 @@ struct status *place_tables(struct planning *p) STATUS_MUST_CHECK;
 uint32_t routine_here(const struct planning *p, const struct object *o);
 /* Refuses the restore if an index of a restored table would call another definition than it did. */
 struct status *check_index_routines(struct planning *p) STATUS_MUST_CHECK;
-/* After all objects have been put into the change. */
+/* These two come after all objects but those of relations have been put into the change. The first gives
+ * d->catalog with all that is taken; it lives as long as `a`. */
+struct status *plan_catalog(struct planning *p, struct arena *a, struct catalog **out) STATUS_MUST_CHECK;
 struct status *renew_index_code(struct planning *p) STATUS_MUST_CHECK;
-/* Adds the object and its names to the change. */
-struct status *object_put(struct planning *p, const struct object *o) STATUS_MUST_CHECK;
+/* Adds the object and its names to the change of d. */
+struct status *object_put(struct planning *p, const struct object *o, struct ddl *d) STATUS_MUST_CHECK;
 
 /* Sends a notice (SQLSTATE 00000) or a warning to whoever asks. Takes it. */
 void plan_tell(const struct planning *p, struct status *notice);

@@ -5,6 +5,7 @@
 #include "ddl/routine/routine.h"
 #include "ddl/type/type.h"
 #include "metadata/key_kinds.h"
+#include "metadata/large_catalog.h"
 
 static void put_name(struct ddl *d, struct slice key, struct slice value)
 {
@@ -78,13 +79,12 @@ static void new_key(const struct planning *p, const struct object *o, struct buf
     }
 }
 
-struct status *object_put(struct planning *p, const struct object *o)
+struct status *object_put(struct planning *p, const struct object *o, struct ddl *d)
 {
     SCOPED_BUF(bytes);
-    put_names(p->d, o, id_map_get(&p->ids, o->id));
+    put_names(d, o, id_map_get(&p->ids, o->id));
     new_key(p, o, &bytes);
-    p->has_index_code |= o->kind == KIND_TABLE && object_table(o)->index_code != NULL;
-    struct slice key = arena_copy(p->d->a, buf_slice(&bytes));
+    struct slice key = arena_copy(d->a, buf_slice(&bytes));
     if (key.len == 0) {
         plan_tell(p, status_hint(status_sql(INVALID, "01000",
                                             "a comment on a built-in object is left out, because "
@@ -93,8 +93,36 @@ struct status *object_put(struct planning *p, const struct object *o)
         return NULL;
     }
     if (key_info_of(key)->object.in != KEY_ID_KEY) { /* the key is its name */
-        ddl_compare(p->d, key);
+        ddl_compare(d, key);
     }
-    ddl_put_bytes(p->d, key, object_finish(o, p->d->a));
-    return arena_reserve(p->d->a, 0);
+    ddl_put_bytes(d, key, object_finish(o, d->a));
+    return arena_reserve(d->a, 0);
+}
+
+static void release_catalog(void *c)
+{
+    catalog_unref(c);
+}
+
+struct status *plan_catalog(struct planning *p, struct arena *a, struct catalog **out)
+{
+    const struct ddl *d = p->d;
+    struct catalog *c = *out = catalog_overlay(d->catalog);
+    arena_on_free(a, release_catalog, c);
+    for (size_t i = 0; i < d->change.txn.n_puts; i++) {
+        TRY(catalog_overlay_defer(d->f, c, d->change.txn.puts[i]));
+    }
+    EACH_OBJECT(o, p)
+    {
+        if (o->is_taken && object_is_of_relation(o)) {
+            SCOPED_BUF(key);
+            SCOPED_BUF(value);
+            new_key(p, o, &key);
+            pb_pack(object_message(o), &value);
+            Sherd__V1__MetaPut put = {.key = pb_bytes(buf_slice(&key)), .value = pb_bytes(buf_slice(&value))};
+            TRY(catalog_overlay_defer(d->f, c, &put));
+            TRY(plan_step(p));
+        }
+    }
+    return NULL;
 }

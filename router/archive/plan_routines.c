@@ -100,28 +100,23 @@ struct status *renew_index_code(struct planning *p)
     if (!p->has_index_code) {
         return NULL;
     }
-    struct ddl *d = p->d;
-    struct catalog *after = catalog_overlay(d->catalog);
-    struct status *st = NULL;
-    for (size_t i = 0; st == NULL && i < d->change.txn.n_puts; i++) {
-        st = catalog_overlay_put_packed(d->f, after, d->change.txn.puts[i]);
-    }
-    for (size_t i = 0; st == NULL && i < d->change.txn.n_puts; i++) {
-        SCOPED_ARENA(a);
-        struct slice key = pb_slice(d->change.txn.puts[i]->key);
-        const Sherd__V1__TableDesc *t =
-            slice_has_prefix(key, slice_str("table/"))
-                ? catalog_table_briefly(after, get_u32(key.data + strlen("table/")), a)
-                : NULL;
+    SCOPED_ARENA(of_catalog);
+    struct catalog *after = NULL;
+    TRY(plan_catalog(p, of_catalog, &after));
+    EACH_OBJECT(o, p)
+    {
+        Sherd__V1__TableDesc *t = o->is_taken && o->kind == KIND_TABLE ? object_table(o) : NULL;
         if (t != NULL && t->index_code != NULL) {
-            Sherd__V1__TableDesc fresh = *t;
-            fresh.index_code =
-                index_code_survey(after, a, t, t->index_code->settings, t->index_code->n_settings);
-            d->change.txn.puts[i]->value = pb_bytes(pb_pack_in(&fresh, d->a));
-            st = arena_reserve(d->a, 0);
+            SCOPED_ARENA(a);
+            const Sherd__V1__IndexCode *code =
+                index_code_survey(catalog_working_copy(after, a), a, t, t->index_code->settings,
+                                  t->index_code->n_settings);
+            t->index_code = NULL;
+            if (code != NULL) {
+                TRY(pb_copy(code, p->d->a, (void **)&t->index_code));
+            }
         }
-        keep_first(&st, turn_share(d->f));
+        TRY(plan_step(p));
     }
-    catalog_release(d->f, after);
-    return st;
+    return NULL;
 }

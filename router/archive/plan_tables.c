@@ -115,8 +115,8 @@ static struct status *load_original(struct planning *p, uint32_t database)
     {
         if (o->kind == KIND_ROLE ||
             ((o->kind < KIND_ROLE || o->kind == KIND_RECORD) && o->database_id == database)) {
-            Sherd__V1__MetaPut put = {.key = pb_bytes(o->key), .value = pb_bytes(o->bytes)};
-            TRY(catalog_overlay_put_packed(p->d->f, p->original, &put));
+            Sherd__V1__MetaPut put = {.key = pb_bytes(o->key), .value = pb_bytes(entry_value(o->entry))};
+            TRY(catalog_overlay_defer(p->d->f, p->original, &put));
         }
     }
     return NULL;

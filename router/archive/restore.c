@@ -12,9 +12,10 @@
 #include "branch.h"
 #include "derived.h"
 #include "omitted.h"
+#include "plan_record.h"
 #include "restore_schedules.h"
 
-#include "api/archive_messages.h"
+#include "api/paged_list.h"
 #include "base/buggify.h"
 #include "base/catalog_memory.h"
 #include "base/check.h"
@@ -39,24 +40,33 @@ const Sherd__V1__TableDesc *restore_fresh_table(const struct restore *x, size_t 
 struct status *restore_old_table(const struct restore *x, size_t i, struct arena *a,
                                  Sherd__V1__TableDesc **out)
 {
-    return pb_unpack(&sherd__v1__table_desc__descriptor, a, pb_slice(x->plan->tables[i]), (void **)out);
+    return pb_unpack(&sherd__v1__table_desc__descriptor, a, paged_list_get(x->old_tables, (uint32_t)i),
+                     (void **)out);
 }
 
-struct status *restore_plan_record(struct ddl *d, uint64_t job, Sherd__V1__RestorePlan **out)
+static struct status *read_page(struct restore *x, const Sherd__V1__RestorePlan *page)
 {
-    const ProtobufCMessageDescriptor *type = &sherd__v1__restore_plan__descriptor;
-    TRY(record_read(d, key_id8(d, KEY_PLAN, job), type, out));
-    if (*out == NULL || (*out)->compressed.len == 0) {
-        return NULL;
+    for (size_t i = 0; i < page->change->n_puts; i++) {
+        struct slice key = pb_slice(page->change->puts[i]->key);
+        uint32_t id = schema_id_in(key, meta_key_has(key, "db/") ? "db/" : "table/");
+        if (id != 0) {
+            TRY(ARENA_ROOM(x->d->a, &x->objects));
+            x->objects.v[x->objects.n++] = id;
+        }
+        TRY(catalog_overlay_defer(x->d->f, x->d->catalog, page->change->puts[i]));
     }
-    return message_decompress(type, d->a, (*out)->compressed, (void **)out);
+    for (size_t i = 0; i < page->n_tables; i++) {
+        x->table_count = 1 + paged_list_add(x->old_tables, pb_slice(page->tables[i]));
+    }
+    return turn_share(x->d->f);
 }
 
 struct status *restore_read_plan(struct ddl *d, uint64_t job, struct restore *out)
 {
     struct restore *x = out;
-    *x = (struct restore){.d = d};
-    TRY(restore_plan_record(d, job, &x->plan));
+    *x = (struct restore){.d = d, .old_tables = paged_list_create(d->a)};
+    key_set_init(&x->omitted_keys, d->a);
+    TRY(plan_record_read(d, job, &x->plan, &x->pages));
     const Sherd__V1__RestorePlan *plan = x->plan;
     if (plan == NULL) {
         return NULL;
@@ -64,15 +74,19 @@ struct status *restore_read_plan(struct ddl *d, uint64_t job, struct restore *ou
     struct catalog *overlay = catalog_overlay(d->catalog);
     catalog_unref(d->catalog);
     d->catalog = overlay;
-    for (size_t i = 0; i < plan->change->n_puts; i++) {
-        TRY(catalog_overlay_put_packed(d->f, overlay, plan->change->puts[i]));
+    TRY(read_page(x, plan));
+    for (struct slice pages = x->pages; pages.len > 0;) {
+        SCOPED_ARENA(a);
+        Sherd__V1__RestorePlan *page = NULL;
+        TRY(plan_record_next(&pages, a, &page));
+        TRY(read_page(x, page));
     }
     x->ids.a = d->a;
     for (size_t i = 0; i + 1 < plan->n_ids; i += 2) {
         id_map_put(&x->ids, plan->ids[i], plan->ids[i + 1]);
     }
-    x->table_ids = ARENA_ARRAY(d->a, uint32_t, plan->n_tables + 1);
-    for (size_t i = 0; i < plan->n_tables; i++) {
+    x->table_ids = ARENA_ARRAY(d->a, uint32_t, x->table_count + 1);
+    for (size_t i = 0; i < x->table_count; i++) {
         SCOPED_ARENA(a);
         Sherd__V1__TableDesc *old = NULL;
         TRY(restore_old_table(x, i, a, &old));
@@ -87,15 +101,15 @@ struct status *restore_read_plan(struct ddl *d, uint64_t job, struct restore *ou
 /* The end is noted, because nothing can be written again behind the fences. */
 static struct status *fill_branch(struct fiber *f, struct restore *x, struct job_run *run)
 {
-    if (run->job->table <= x->plan->n_tables) {
+    if (run->job->table <= x->table_count) {
         /* Index expressions of the tables that are copied may read spatial_ref_sys, which is shared. */
-        if (x->plan->n_tables > 0 &&
+        if (x->table_count > 0 &&
             catalog_extension(x->d->catalog, x->branch->branch->database_id, "postgis") != NULL) {
             TRY(branch_fill(f, run->router, x->branch));
         }
-        TRY(x->plan->n_tables > 0 ? restore_slices(f, x, run) : NULL);
+        TRY(x->table_count > 0 ? restore_slices(f, x, run) : NULL);
         TRY(branch_fill(f, run->router, x->branch));
-        job_has_reached(run, (uint32_t)x->plan->n_tables + 1, slice_str(""));
+        job_has_reached(run, (uint32_t)x->table_count + 1, slice_str(""));
     }
     TRY(job_note(f, run));
     crash_at(CRASH_RESTORE_NOTED);
@@ -109,12 +123,12 @@ static struct status *fence_tables(struct fiber *f, const struct restore *x, str
 {
     enum { AT_ONCE = 1000 };
     bool is_given_up = run->job->is_cancelled;
-    for (size_t next = 0; next < x->plan->n_tables;) {
+    for (size_t next = 0; next < x->table_count;) {
         SCOPED_ARENA(a);
         struct range_caller by = {f, run->router, a, false, 0};
         struct table_spans *tables = ARENA_ARRAY(a, struct table_spans, AT_ONCE);
         size_t n = 0;
-        for (; n < AT_ONCE && next < x->plan->n_tables; n++) {
+        for (; n < AT_ONCE && next < x->table_count; n++) {
             SCOPED_ARENA(decoded);
             const Sherd__V1__TableDesc *t = restore_fresh_table(x, next++, decoded);
             tables[n].table_id = t->id;
@@ -157,19 +171,20 @@ static struct status *refuse_role_name(struct fiber *f, const Sherd__V1__MetaTxn
     return name != NULL ? NULL : overtaken();
 }
 
-static struct status *check_ground(struct ddl *d, const struct restore *x)
+static struct status *refuse_former_name(const struct restore *x, const char *name)
+{
+    for (struct slice pages = x->pages; pages.len > 0;) {
+        SCOPED_ARENA(a);
+        Sherd__V1__RestorePlan *page = NULL;
+        TRY(plan_record_next(&pages, a, &page));
+        TRY(refuse_role_name(x->d->f, page->change, name));
+    }
+    return refuse_role_name(x->d->f, x->plan->change, name);
+}
+
+static struct status *check_roles(struct ddl *d, const struct restore *x)
 {
     const Sherd__V1__RestorePlan *plan = x->plan;
-    for (size_t i = 0; i < plan->change->n_compares; i++) {
-        struct slice key = pb_slice(plan->change->compares[i]->key), value;
-        uint64_t revision = 0;
-        meta_get(d->router->meta, key, &value, &revision);
-        if (revision != plan->change->compares[i]->mod_revision) {
-            return overtaken();
-        }
-        ddl_compare_revision(d, arena_copy(d->a, key), revision);
-        TRY(turn_share(d->f));
-    }
     for (size_t i = 0; i < plan->n_roles; i++) {
         const Sherd__V1__RoleDesc *role = catalog_role_by_id(d->catalog, plan->roles[i]);
         if (role == NULL) {
@@ -178,7 +193,7 @@ static struct status *check_ground(struct ddl *d, const struct restore *x)
         const char *planned =
             i < plan->n_role_names ? plan->role_names[i] : role_name(x->d->catalog, role->oid);
         if (strcmp(planned, role->name) != 0) {
-            TRY(refuse_role_name(d->f, plan->change, planned));
+            TRY(refuse_former_name(x, planned));
         }
         object_note_use(d, slice_str(arena_printf(d->a, "role/%s", role->name)), role->oid);
     }
@@ -210,33 +225,64 @@ static bool has_columns_to_compute(const Sherd__V1__ArchiveJob *job)
     return has;
 }
 
-/* The change borrows nothing from the plan. */
-static struct status *build_change(struct ddl *d, const struct restore *x, struct job_run *run)
+/* Adds a part of the planned change to d, in the form in which it is published. */
+static struct status *add_part(struct ddl *d, const struct restore *x,
+                               const Sherd__V1__MetaTxnRequest *part, uint64_t commit)
 {
-    struct fiber *f = d->f;
-    ddl_refresh_catalog(d);
-    const Sherd__V1__MetaTxnRequest *change = x->plan->change;
     uint32_t database = 0;
-    ASSERT(!run->job->is_cancelled);
-    TRY(job_own(d, run));
-    TRY(check_ground(d, x));
-    TRY(meta_timestamp(f, d->router->meta, &d->change.txn.commit));
-    for (size_t i = 0; i < change->n_puts; i++) {
-        struct slice key = arena_copy(d->a, pb_slice(change->puts[i]->key));
-        TRY(turn_share(f));
+    for (size_t i = 0; i < part->n_compares; i++) {
+        struct slice key = pb_slice(part->compares[i]->key), value;
+        uint64_t revision = 0;
+        meta_get(d->router->meta, key, &value, &revision);
+        if (revision != part->compares[i]->mod_revision) {
+            return overtaken();
+        }
+        ddl_compare_revision(d, arena_copy(d->a, key), revision);
+        TRY(turn_share(d->f));
+    }
+    for (size_t i = 0; i < part->n_puts; i++) {
+        struct slice key = arena_copy(d->a, pb_slice(part->puts[i]->key));
+        TRY(turn_share(d->f));
+        if (key_set_find(&x->omitted_keys, key) != NULL) {
+            continue;
+        }
         if (!slice_has_prefix(key, slice_str("table/"))) {
-            ddl_put_bytes(d, key, arena_copy(d->a, pb_slice(change->puts[i]->value)));
+            ddl_put_bytes(d, key, arena_copy(d->a, pb_slice(part->puts[i]->value)));
             continue;
         }
         SCOPED_ARENA(a);
-        Sherd__V1__TableDesc t = *catalog_table_briefly(x->d->catalog, get_u32(key.data + 6), a);
+        const struct catalog *restored = catalog_working_copy(x->d->catalog, a);
+        Sherd__V1__TableDesc t = *catalog_table_briefly(restored, get_u32(key.data + 6), a);
         t.version = VERSION_VISIBLE;
-        t.changed_at = d->change.txn.commit;
-        t.is_logged = is_to_be_logged(d, x->d->catalog, &t, &database);
+        t.changed_at = commit;
+        t.is_logged = is_to_be_logged(d, restored, &t, &database);
         ddl_put_bytes(d, key, pb_pack_in(&t, d->a)); /* d->catalog lacks the functions of its indexes */
     }
-    for (size_t i = 0; i < change->n_deletes; i++) {
-        ddl_delete(d, arena_copy(d->a, pb_slice(change->deletes[i])));
+    for (size_t i = 0; i < part->n_deletes; i++) {
+        ddl_delete(d, arena_copy(d->a, pb_slice(part->deletes[i])));
+    }
+    return NULL;
+}
+
+/* The change is that of d and `more`, as for meta_txn_paged(). It borrows nothing from the plan. */
+static struct status *build_change(struct ddl *d, struct paged_list *more, const struct restore *x,
+                                   struct job_run *run)
+{
+    struct fiber *f = d->f;
+    ddl_refresh_catalog(d);
+    ASSERT(!run->job->is_cancelled);
+    TRY(job_own(d, run));
+    TRY(check_roles(d, x));
+    TRY(meta_timestamp(f, d->router->meta, &d->change.txn.commit));
+    TRY(add_part(d, x, x->plan->change, d->change.txn.commit));
+    for (struct slice pages = x->pages; pages.len > 0;) {
+        SCOPED_CHANGE(part, f, d->router);
+        Sherd__V1__RestorePlan *page = NULL;
+        TRY(plan_record_next(&pages, part.a, &page));
+        TRY(add_part(&part, x, page->change, d->change.txn.commit));
+        ASSERT(part.change.txn.commit == 0 && part.change.txn.request_id == 0);
+        (void)paged_list_add(more, pb_pack_in(&part.change.txn, part.a));
+        TRY(turn_share(f));
     }
     if (x->branch != NULL) { /* N1: its pins take over from the job's hold. */
         x->branch->branch->created_at = d->change.txn.commit;
@@ -267,16 +313,12 @@ static void free_status(void *st)
 static void summarize(const struct restore *x, struct status *const *warnings, size_t warning_count,
                       struct restored *out)
 {
-    const Sherd__V1__MetaTxnRequest *change = x->plan->change;
     out->is_branch = x->branch != NULL;
-    out->objects = ARENA_ARRAY(out->a, uint32_t, change->n_puts + 1);
-    for (size_t i = 0; i < change->n_puts; i++) {
-        struct slice key = pb_slice(change->puts[i]->key);
-        uint32_t id = schema_id_in(key, meta_key_has(key, "db/") ? "db/" : "table/");
-        out->objects[out->object_count] = id;
-        out->object_count += id != 0;
+    out->objects = ARENA_ARRAY(out->a, uint32_t, x->objects.n + 1);
+    for (int i = 0; i < x->objects.n; i++) {
+        out->objects[out->object_count++] = x->objects.v[i];
     }
-    out->filled_count = x->plan->n_tables;
+    out->filled_count = x->table_count;
     out->filled = ARENA_ARRAY(out->a, uint32_t, out->filled_count + 1);
     memcpy(out->filled, x->table_ids, out->filled_count * sizeof(uint32_t));
     out->warnings = ARENA_ARRAY(out->a, struct status *, warning_count + 1);
@@ -288,7 +330,7 @@ static void summarize(const struct restore *x, struct status *const *warnings, s
 
 /* Writes the rows, and builds the change that publishes them. */
 static struct status *prepare(struct fiber *f, struct job_run *run, struct ddl *change,
-                              struct restored *out)
+                              struct paged_list *more, struct restored *out)
 {
     SCOPED_CHANGE(d, f, run->router);
     struct restore x;
@@ -305,7 +347,7 @@ static struct status *prepare(struct fiber *f, struct job_run *run, struct ddl *
     struct status **warnings;
     TRY(omitted_remove(&x, run, &warnings));
     summarize(&x, warnings, run->job->n_omitted, out);
-    return build_change(change, &x, run);
+    return build_change(change, more, &x, run);
 }
 
 /* Otherwise the memory of one phase would stay resident during the next. */
@@ -320,12 +362,13 @@ static struct status *publish(struct fiber *f, struct job_run *run, struct resto
 {
     SCOPED_CHANGE(d, f, run->router);
     uint64_t since = meta_complete_revision(d.router->meta);
+    struct paged_list *more = paged_list_create(d.a);
     bool is_done = false;
     trim_if_large(f, run);
-    TRY(prepare(f, run, &d, out));
+    TRY(prepare(f, run, &d, more, out));
     trim_if_large(f, run);
     fiber_mask(f);
-    struct status *st = references_txn(f, d.router, &d.change, since, &is_done, &out->revision);
+    struct status *st = references_txn(f, d.router, &d.change, more, since, &is_done, &out->revision);
     fiber_unmask(f);
     return st != NULL || is_done ? st : status_new(CONFLICT, "the schema was changed by another session");
 }

@@ -3,6 +3,7 @@
 #ifndef ROUTER_ARCHIVE_RESTORE_H
 #define ROUTER_ARCHIVE_RESTORE_H
 
+#include "exec/exec.h"
 #include "jobs.h"
 
 #include "sherd/v1/branch.pb-c.h"
@@ -11,16 +12,21 @@ enum { VERSION_FILLED = 1, VERSION_VISIBLE = 2 };
 
 struct restore {
     struct ddl *d; /* its catalog has the new objects */
-    Sherd__V1__RestorePlan *plan;
+    Sherd__V1__RestorePlan *plan; /* the head of the record: see plan_record.h */
+    struct slice pages;
     struct id_map ids;
-    uint32_t *table_ids;        /* the new ones of plan->tables */
+    size_t table_count;         /* of the tables whose rows are written */
+    uint32_t *table_ids;        /* their new ids */
+    struct paged_list *old_tables;
+    struct {
+        uint32_t *v;
+        int n, cap;
+    } objects;                  /* the new ids of all databases and tables */
+    struct key_set omitted_keys; /* of the change; they are not published */
     struct place *place;        /* NULL: the rows are read in this cluster */
     Sherd__V1__BranchPlan *branch; /* NULL unless it makes a branch */
 };
 
-/* As record_read(), for the plan of the job. */
-struct status *restore_plan_record(struct ddl *d, uint64_t job,
-                                   Sherd__V1__RestorePlan **out) STATUS_MUST_CHECK;
 /* out->plan is NULL if the job has none, yet or any more. */
 struct status *restore_read_plan(struct ddl *d, uint64_t job,
                                  struct restore *out) STATUS_MUST_CHECK;

@@ -12,18 +12,18 @@
 static struct status *list_rules(const struct restore *x, struct arena *a,
                                  Sherd__V1__SchemaChange *out)
 {
-    const Sherd__V1__MetaTxnRequest *change = x->plan->change;
-    out->wipe_aborted = ARENA_ARRAY(a, Sherd__V1__SchemaWipe *, change->n_puts + 1);
-    for (size_t i = 0; i < change->n_puts; i++) {
-        struct slice key = pb_slice(change->puts[i]->key);
-        if (!meta_key_has(key, "table/") || meta_get(x->d->router->meta, key, NULL, NULL)) {
+    out->wipe_aborted = ARENA_ARRAY(a, Sherd__V1__SchemaWipe *, x->objects.n + 1);
+    for (int i = 0; i < x->objects.n; i++) {
+        SCOPED_ARENA(scratch);
+        uint32_t id = x->objects.v[i];
+        const struct catalog *c = catalog_working_copy(x->d->catalog, scratch);
+        const Sherd__V1__TableDesc *t = catalog_table_briefly(c, id, scratch);
+        if (t == NULL ||
+            meta_get(x->d->router->meta, meta_key_in(scratch, "table/", id, 4), NULL, NULL)) {
             continue;
         }
-        SCOPED_ARENA(scratch);
-        uint32_t id = get_u32(key.data + strlen("table/"));
         struct placement_rule rule;
-        if (table_needs_placing(x->d->router, x->d->catalog,
-                                catalog_table_briefly(x->d->catalog, id, scratch), &rule)) {
+        if (table_needs_placing(x->d->router, c, t, &rule)) {
             Sherd__V1__SchemaWipe *w = ARENA_NEW(a, Sherd__V1__SchemaWipe);
             sherd__v1__schema_wipe__init(w);
             w->table_id = id;
@@ -63,7 +63,8 @@ struct status *restore_place_tables(struct fiber *f, const struct restore *x, st
         SCOPED_ARENA(scratch);
         const Sherd__V1__TableDesc *t =
             catalog_table_briefly(x->d->catalog, rules.wipe_aborted[i]->table_id, scratch);
-        struct placement_rule rule = table_placement_rule(x->d->catalog, t);
+        struct placement_rule rule =
+            table_placement_rule(catalog_working_copy(x->d->catalog, scratch), t);
         if (strcmp(rule.regions, unmet) == 0 && !is_strict(x->d, t)) {
             continue; /* One wait and one warning are enough for neighbors with the same regions. */
         }

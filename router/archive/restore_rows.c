@@ -7,6 +7,7 @@
 #include "omitted.h"
 #include "refill.h"
 
+#include "metadata/large_catalog.h"
 #include "sql/renumber.h"
 
 enum { TASK_MS = 3000, PACE_BYTES = 64 << 10 };
@@ -130,7 +131,8 @@ struct status *restore_rows(struct fiber *f, const struct restore *x,
     const Sherd__V1__TableDesc *t = restore_fresh_table(x, s->table, decoded);
     Sherd__V1__TableDesc *old = NULL;
     TRY(restore_old_table(x, s->table, decoded, &old));
-    struct ddl d = {.f = f, .router = x->d->router, .a = own, .catalog = x->d->catalog};
+    struct ddl d = {.f = f, .router = x->d->router, .a = own};
+    d.catalog = catalog_working_copy(x->d->catalog, decoded);
     struct row_source source = {d.router, x->plan->moment, x->place, s->spaces, s->n_spaces};
     struct filling w = {.x = x, .d = &d, .old = old, .omitted.a = own, .bytes = &bytes};
     struct merge *m;
@@ -171,7 +173,7 @@ struct status *restore_task(struct fiber *f, struct router *r, const Sherd__V1__
     SCOPED_CHANGE(d, f, r);
     struct restore x;
     TRY(restore_read_plan(&d, task->job, &x));
-    if (x.plan == NULL || task->slice->table >= x.plan->n_tables) {
+    if (x.plan == NULL || task->slice->table >= x.table_count) {
         return status_new(NOT_FOUND, "restore %" PRIu64 " has no such table", task->job);
     }
     TRY(place_open_on(f, &r->archiver->threads, d.a, task->url, &r->config->backup, &x.place));

@@ -236,32 +236,14 @@ static uint64_t plain_bytes_of(const struct chain *c, const Sherd__V1__TableDesc
     return restore_table_bytes(t, versions, bytes);
 }
 
-/* It decodes one table at a time, and keeps only the first. */
-static struct status *measure_plan(struct ddl *d, const Sherd__V1__RestorePlan *plan,
-                                   const struct chain *chain, Sherd__V1__TableDesc **out_first,
-                                   uint64_t *io_bytes)
+static struct status *measure_plan(const struct restore *x, const struct chain *chain, uint64_t *io_bytes)
 {
-    const ProtobufCMessageDescriptor *type = &sherd__v1__table_desc__descriptor;
-    Sherd__V1__MetaPut **puts = plan->change->puts;
-    struct id_map by_new_id = {.a = d->a}, by_old_id = {.a = d->a}; /* 1 + the index in puts */
-    for (uint32_t i = 0; i < plan->change->n_puts; i++) {
-        if (slice_has_prefix(pb_slice(puts[i]->key), slice_str("table/"))) {
-            id_map_put(&by_new_id, get_u32(puts[i]->key.data + strlen("table/")), i + 1);
-        }
-    }
-    for (size_t i = 0; i + 1 < plan->n_ids; i += 2) {
-        id_map_put(&by_old_id, plan->ids[i], id_map_get(&by_new_id, plan->ids[i + 1]));
-    }
-    for (size_t i = 0; i < plan->n_tables; i++) {
+    for (size_t i = 0; i < x->table_count; i++) {
         SCOPED_ARENA(a);
-        Sherd__V1__TableDesc *old, *t;
-        TRY(pb_unpack(type, a, pb_slice(plan->tables[i]), (void **)&old));
-        uint32_t at = id_map_get(&by_old_id, old->id);
-        ASSERT(at != 0);
-        TRY(pb_unpack(type, i == 0 ? d->a : a, pb_slice(puts[at - 1]->value), (void **)&t));
-        *out_first = i == 0 ? t : *out_first;
-        *io_bytes += plain_bytes_of(chain, old, t);
-        TRY(turn_share(d->f));
+        Sherd__V1__TableDesc *old;
+        TRY(restore_old_table(x, i, a, &old));
+        *io_bytes += plain_bytes_of(chain, old, restore_fresh_table(x, i, a));
+        TRY(turn_share(x->d->f));
     }
     return NULL;
 }
@@ -270,11 +252,11 @@ struct status *restore_check_room(struct fiber *f, struct session *s, uint64_t j
                                   const struct chain *chain)
 {
     SCOPED_CHANGE(d, f, session_router(s));
-    Sherd__V1__RestorePlan *plan;
-    Sherd__V1__TableDesc *first = NULL;
+    SCOPED_CHANGE(planned, f, d.router);
+    struct restore x;
     uint64_t bytes = 0;
-    TRY(restore_plan_record(&d, job, &plan));
-    TRY(plan != NULL ? measure_plan(&d, plan, chain, &first, &bytes) : NULL);
+    TRY(restore_read_plan(&planned, job, &x));
+    TRY(measure_plan(&x, chain, &bytes));
     if (bytes == 0) {
         return NULL;
     }
@@ -283,7 +265,7 @@ struct status *restore_check_room(struct fiber *f, struct session *s, uint64_t j
         "Run SELECT sherd_cancel_job(%llu) in another session, and free space or add nodes. If a "
         "disk gets low, the restore fails, and other writes are refused until it has been undone.",
         (unsigned long long)job);
-    return outlook_warn(&d, s, first, "the restore", hint, bytes);
+    return outlook_warn(&d, s, restore_fresh_table(&x, 0, planned.a), "the restore", hint, bytes);
 }
 
 /* ---- progress ---- */
@@ -326,7 +308,7 @@ static struct status *note(struct fiber *f, struct slicing *s)
         job_has_reached(s->run, s->v[s->done].slice.table,
                         pb_slice(s->v[s->done].slice.after));
     } else {
-        job_has_reached(s->run, (uint32_t)s->x->plan->n_tables, slice_str(""));
+        job_has_reached(s->run, (uint32_t)s->x->table_count, slice_str(""));
     }
     job->bytes = s->done_bytes;
     job->percent = s->bytes > 0 ? (uint32_t)(100 * s->done_bytes / s->bytes)
@@ -344,7 +326,7 @@ static struct status *note(struct fiber *f, struct slicing *s)
 static struct helper *choose(const struct slicing *s, struct arena *a, const struct errand *e)
 {
     struct helper *best = NULL;
-    if (e->versions < FEW_VERSIONS * s->x->plan->n_tables) {
+    if (e->versions < FEW_VERSIONS * s->x->table_count) {
         return NULL;
     }
     const Sherd__V1__RestoreSlice *x = &e->slice;
@@ -425,7 +407,7 @@ static void find_helpers(struct slicing *s)
 
 struct status *restore_slices(struct fiber *f, struct restore *x, struct job_run *run)
 {
-    return restore_table_range(f, x, run, 0, x->plan->n_tables);
+    return restore_table_range(f, x, run, 0, x->table_count);
 }
 
 struct status *restore_table_range(struct fiber *f, struct restore *x, struct job_run *run,

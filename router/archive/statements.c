@@ -410,6 +410,7 @@ static struct status *restore(struct ddl *d, struct statement *s)
     TRY(find_moment(d, s, &at));
     TRY(find_url(d, c, &url));
     TRY(place_open(d->f, d->a, url, &d->router->config->backup, &p));
+    place_page_tables(p, d->router->meta, d->a);
     TRY(find_chain(d, s, p, url, at, &chain));
     if (version_has(version, FEATURE_RESTORE_OPTIONS)) {
         struct status *st = place_is_own(d->f, d->router, p, &is_own);

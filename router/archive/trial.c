@@ -1,13 +1,11 @@
 /* When a trial restore starts, and what its archive keeps of the result. See trial.h. */
 #include "trial.h"
 
-#include "api/archive_messages.h"
 #include "base/check.h"
 #include "base/order.h"
 #include "catalog/site.h"
 #include "ddl/copy/holds.h"
 #include "health.h"
-#include "metadata/large_catalog.h"
 #include "metadata/rescue.h"
 #include "plan.h"
 #include "trial_tables.h"
@@ -117,7 +115,7 @@ static struct status *restore_and_check(struct fiber *f, struct job_run *run, st
     uint64_t began_ns = loop_clock_ns(loop);
     struct place *place = NULL;
     TRY(place_open(f, a, run->job->url, &run->router->config->backup, &place));
-    place_set_filter(place, catalog_sharing(run->router->meta, a));
+    place_page_tables(place, run->router->meta, a);
     TRY(chain_load(f, place, a, chain));
     for (int i = 0; i < chain->n; i++) {
         if (chain->v[i]->to == chain->moment && chain->v[i]->missing[0] != '\0') {

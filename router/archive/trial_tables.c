@@ -11,6 +11,7 @@
 #include "ddl/rows.h"
 #include "derived.h"
 #include "merge.h"
+#include "metadata/large_catalog.h"
 #include "metadata/special_tables.h"
 #include "restore.h"
 #include "sql/renumber.h"
@@ -177,8 +178,10 @@ static bool is_present(const void *present, uint32_t table_id)
 
 static struct status *check_table(struct fiber *f, struct trial *x, size_t table)
 {
-    struct unpublished tables = {x->run->router, x->restore.d->catalog, is_present, &x->present};
     SCOPED_ARENA(decoded);
+    struct unpublished tables = {x->run->router,
+                                 catalog_working_copy(x->restore.d->catalog, decoded), is_present,
+                                 &x->present};
     return check_unpublished(f, &tables, restore_fresh_table(&x->restore, table, decoded));
 }
 
@@ -231,7 +234,7 @@ static struct status *take_turn(struct fiber *f, struct trial *x, size_t first, 
     TRY(for_tables(f, x, first, end, compare_table));
     TRY(for_tables(f, x, first, end, check_table));
     TRY(set_hold(f, x->run, false));
-    return end < x->restore.plan->n_tables ? for_tables(f, x, first, end, wipe_table) : NULL;
+    return end < x->restore.table_count ? for_tables(f, x, first, end, wipe_table) : NULL;
 }
 
 /* ---- all turns ---- */
@@ -264,7 +267,7 @@ static struct status *choose_turn(struct fiber *f, struct trial *x, size_t first
         TRY(fiber_sleep(f, ms_to_ns(ROOM_LOOK_MS)));
     }
     size_t end = first;
-    for (; end < x->restore.plan->n_tables && room_needed(x, end) <= room; end++) {
+    for (; end < x->restore.table_count && room_needed(x, end) <= room; end++) {
         room -= room_needed(x, end);
     }
     *out_end = end;
@@ -275,7 +278,7 @@ static struct status *choose_turn(struct fiber *f, struct trial *x, size_t first
 static void note_table_ids(const struct trial *x)
 {
     Sherd__V1__ArchiveJob *job = x->run->job;
-    for (size_t i = 0; i < x->restore.plan->n_tables; i++) {
+    for (size_t i = 0; i < x->restore.table_count; i++) {
         uint32_t id = x->restore.table_ids[i];
         job->first_table_id = i == 0 || id < job->first_table_id ? id : job->first_table_id;
         job->last_table_id = id > job->last_table_id ? id : job->last_table_id;
@@ -301,7 +304,7 @@ struct status *trial_tables(struct fiber *f, struct job_run *run, const struct c
     if (x.restore.plan == NULL) {
         return &status_cancelled;
     }
-    size_t count = x.restore.plan->n_tables;
+    size_t count = x.restore.table_count;
     x.originals = ARENA_ARRAY(d.a, struct checksum, count + 1);
     TRY(for_tables(f, &x, 0, count, sum_original));
     note_table_ids(&x);

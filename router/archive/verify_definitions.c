@@ -32,8 +32,7 @@ struct rehearsal {
         struct datum *v;
         int n, cap;
     } system_rows;
-    struct catalog *common; /* what several tables need; NULL until an index is checked */
-    struct id_map loaded;   /* the databases whose relations are all in it */
+    struct catalog *planned; /* NULL until an index is checked */
 };
 
 /* The rows as they are stored, and the layout to decode them with. */
@@ -41,7 +40,7 @@ static struct status *open_rows(const struct rehearsal *x, struct arena *a, cons
                                 struct merge **out, struct row_column **out_layout)
 {
     Sherd__V1__TableDesc *old = NULL;
-    TRY(pb_unpack(&sherd__v1__table_desc__descriptor, a, o->bytes, (void **)&old));
+    TRY(pb_unpack(&sherd__v1__table_desc__descriptor, a, entry_value(o->entry), (void **)&old));
     *out_layout = row_layout(a, old);
     Sherd__V1__ArchiveSpace **spaces = ARENA_ARRAY(a, Sherd__V1__ArchiveSpace *, x->chain.n + 1);
     size_t n = 0;
@@ -212,82 +211,31 @@ static bool can_fail(const Sherd__V1__TableDesc *t, const Sherd__V1__IndexDesc *
     return ix->inverted || index_is_computed(t, ix);
 }
 
-/* ---- the catalog in which a table's indexes are computed ---- */
+/* ---- tables ---- */
 
-static struct status *load_object(struct rehearsal *x, struct catalog *c, const struct object *o)
+/* Makes d.catalog the planned one, with the table's index code renewed as a restore does it. */
+static struct status *load_catalog(struct rehearsal *x, const struct object *o)
 {
     SCOPED_ARENA(a);
-    Sherd__V1__MetaPut put = {.key = pb_bytes(o->key),
-                              .value = pb_bytes(pb_pack_in(object_message(o), a))};
-    TRY(catalog_overlay_put_packed(x->d.f, c, &put));
-    return plan_step(&x->plan);
-}
-
-/* It also gets the tables above this one, which many partitions share. */
-static struct status *load_common(struct rehearsal *x, const struct object *o)
-{
-    if (x->common == NULL) {
-        x->common = catalog_overlay(NULL);
-        for (size_t i = 0; i < x->d.change.txn.n_puts; i++) {
-            TRY(catalog_overlay_put_packed(x->d.f, x->common, x->d.change.txn.puts[i]));
-            TRY(arena_reserve(x->d.a, 0));
-        }
+    if (x->planned == NULL) {
+        TRY(plan_catalog(&x->plan, x->d.a, &x->planned));
     }
-    for (o = object_with(&x->plan, o->parent_id);
-         o != NULL && o->kind == KIND_TABLE && catalog_table_by_id(x->common, o->id) == NULL;
-         o = object_with(&x->plan, o->parent_id)) {
-        TRY(load_object(x, x->common, o));
+    struct catalog *shared = catalog_working_copy(x->planned, a);
+    (void)catalog_table_by_id(shared, o->parent_id); /* This loads it once for many partitions. */
+    Sherd__V1__TableDesc t = *object_table(o);
+    if (t.index_code != NULL) {
+        t.index_code =
+            index_code_survey(shared, a, &t, t.index_code->settings, t.index_code->n_settings);
     }
+    catalog_unref(x->d.catalog);
+    x->d.catalog = catalog_overlay(shared);
+    catalog_overlay_put(x->d.catalog, o->key, pb_pack_in(&t, a));
     return NULL;
 }
 
-/* Makes d.catalog one with the table, or with all relations of its database. */
-static struct status *load_catalog(struct rehearsal *x, const struct object *table, bool is_whole)
+static struct status *check_indexes(struct rehearsal *x, const struct object *o)
 {
-    TRY(load_common(x, table));
-    if (is_whole && id_map_get(&x->loaded, table->database_id) == 0) {
-        id_map_put(&x->loaded, table->database_id, 1);
-        EACH_OBJECT(o, &x->plan)
-        {
-            if (o->is_taken && o->database_id == table->database_id && object_is_of_relation(o)) {
-                TRY(load_object(x, x->common, o));
-            }
-        }
-    }
-    catalog_unref(x->d.catalog);
-    x->d.catalog = catalog_overlay(x->common);
-    return load_object(x, x->d.catalog, table);
-}
-
-/* A function or a type other than an enum may lead to any relation. */
-static bool may_need_others(const Sherd__V1__TableDesc *t)
-{
-    bool may = t->index_code != NULL;
-    for (size_t i = 0; i < t->n_columns; i++) {
-        uint32_t type = t->columns[i]->type;
-        may |= type_is_user(type) && type_user_kind(type) != USER_ENUM;
-    }
-    return may;
-}
-
-/* ---- tables ---- */
-
-/* As a restore does, for the functions as they are in the plan. */
-static void renew_code(const struct rehearsal *x, const struct object *o)
-{
-    SCOPED_ARENA(a);
-    Sherd__V1__TableDesc t = *object_table(o);
-    if (t.index_code != NULL) {
-        t.index_code = index_code_survey(x->d.catalog, a, &t, t.index_code->settings,
-                                         t.index_code->n_settings);
-        catalog_overlay_put(x->d.catalog, o->key, pb_pack_in(&t, a));
-    }
-}
-
-static struct status *check_indexes(struct rehearsal *x, const struct object *o, bool is_whole)
-{
-    TRY(load_catalog(x, o, is_whole));
-    renew_code(x, o);
+    TRY(load_catalog(x, o));
     SCOPED_ARENA(a);
     struct ddl d = {.f = x->d.f, .router = x->d.router, .a = a, .catalog = x->d.catalog};
     const Sherd__V1__TableDesc *t = catalog_table_briefly(d.catalog, o->id, a);
@@ -321,16 +269,7 @@ static struct status *check_table(struct rehearsal *x, const struct object *o)
     for (size_t i = 1; i < t->n_indexes; i++) {
         has_any |= can_fail(t, t->indexes[i]);
     }
-    if (!has_any) {
-        return NULL;
-    }
-    struct status *st = check_indexes(x, o, may_need_others(t));
-    if (st == NULL || status_is(st, STATUS_CANCELLED) ||
-        id_map_get(&x->loaded, o->database_id) != 0) {
-        return st;
-    }
-    status_free(st); /* An expression may name another relation. */
-    return check_indexes(x, o, true);
+    return has_any ? check_indexes(x, o) : NULL;
 }
 
 static struct status *rehearse(struct rehearsal *x, struct restore_wish *wish)
@@ -361,10 +300,8 @@ static struct status *check_backup(struct fiber *f, struct router *r, struct pla
     struct rehearsal x = {.d = {.f = f, .router = r, .a = a, .catalog = catalog_overlay(NULL)},
                           .place = p,
                           .chain.name = name,
-                          .loaded.a = a,
                           .options = v};
     struct status *st = rehearse(&x, &wish);
-    catalog_unref(x.common);
     catalog_release(f, x.d.catalog);
     if (st != NULL && strcmp(st->sqlstate, "58P01") == 0) {
         status_free(st); /* Its files were there a moment ago, so it has expired. */

@@ -18,6 +18,7 @@
 #include "ddl/type/type.h"
 #include "exec/exec.h"
 #include "metadata/key_kinds.h"
+#include "metadata/large_catalog.h"
 #include "metadata/tombstones.h"
 #include "router_internal.h"
 #include "schema/change.h"
@@ -379,6 +380,28 @@ struct status *check_catalog(struct checker *c)
     return NULL;
 }
 
+static bool collect_ids(void *ctx, struct slice key, const void *descriptor)
+{
+    struct catalog_check *k = ctx;
+    (void)key;
+    arena_reset(k->c->row_arena);
+    keep_first(k->failure, ids_each(k->c->row_arena, (ProtobufCMessage *)descriptor, note_id, k));
+    keep_first(k->failure, arena_reserve(k->c->table_arena, 0));
+    keep_first(k->failure, turn_share(k->c->f));
+    return *k->failure == NULL;
+}
+
+static bool check_member(void *ctx, struct slice key, const void *descriptor)
+{
+    struct catalog_check *k = ctx;
+    arena_reset(k->c->row_arena);
+    k->member = &(struct member){key, descriptor};
+    keep_first(k->failure, check_references(k));
+    k->member = NULL;
+    keep_first(k->failure, turn_share(k->c->f));
+    return *k->failure == NULL;
+}
+
 struct status *check_unpublished_catalog(struct fiber *f, const struct catalog *catalog,
                                          uint32_t database_id)
 {
@@ -388,11 +411,9 @@ struct status *check_unpublished_catalog(struct fiber *f, const struct catalog *
     struct checker c = {.f = f, .x = &x, .table_arena = a, .row_arena = row_arena};
     struct status *st = NULL;
     struct catalog_check k = {.c = &c, .snapshot = catalog, .failure = &st};
-    TRY(collect_members(&k));
-    for (k.member = k.members; k.member != k.members + k.member_count && st == NULL; k.member++) {
-        arena_reset(row_arena);
-        keep_first(&st, check_references(&k));
-        keep_first(&st, turn_share(f));
-    }
+    key_set_init(&k.ids, a);
+    catalog_each_briefly(catalog, database_id, collect_ids, &k);
+    TRY(st);
+    catalog_each_briefly(catalog, database_id, check_member, &k);
     return st;
 }

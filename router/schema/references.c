@@ -1,6 +1,7 @@
 /* See references.h. */
 #include "references.h"
 
+#include "api/paged_list.h"
 #include "base/turn.h"
 #include "catalog/acl.h"
 #include "catalog/comments.h"
@@ -10,6 +11,7 @@
 #include "metadata/extensions.h"
 #include "metadata/id_conditions.h"
 #include "metadata/key_kinds.h"
+#include "metadata/large_catalog.h"
 #include "metadata/site.h"
 #include "metadata/table_ids.h"
 #include "schema_txn_impl.h"
@@ -43,6 +45,7 @@ struct reference_check {
     struct meta_client *meta;
     const struct catalog *catalog;
     struct change change; /* a copy, which gets the conditions and further deletions */
+    struct paged_list *more;
     uint64_t since;
     struct id_facts *ids;
     struct changed_key *keys;
@@ -179,6 +182,7 @@ static void note_id(struct id_visitor *v, uint64_t id, bool is_own)
 static void note_changed(struct reference_check *x, struct slice key)
 {
     struct changed_key *k = ARENA_NEW(x->change.a, struct changed_key);
+    key = arena_copy(x->change.a, key);
     HASH_ADD_KEYPTR(hh, x->keys, key.data, (unsigned)key.len, k);
 }
 
@@ -217,9 +221,9 @@ static void note_key(struct reference_check *x, struct slice key, const struct s
     }
 }
 
-static struct status *note_keys(struct reference_check *x, bool are_databases)
+static struct status *note_keys(struct reference_check *x, const Sherd__V1__MetaTxnRequest *t,
+                                bool are_databases)
 {
-    const Sherd__V1__MetaTxnRequest *t = &x->change.txn;
     for (size_t i = 0; i < t->n_puts + t->n_deletes; i++) {
         bool is_put = i < t->n_puts;
         struct slice key = pb_slice(is_put ? t->puts[i]->key : t->deletes[i - t->n_puts]);
@@ -433,8 +437,15 @@ static struct status *check_change(struct reference_check *x)
     SCOPED_BUF(present);
     SCOPED_BUF(absent);
     SCOPED_BUF(removed);
-    TRY(note_keys(x, true));
-    TRY(note_keys(x, false));
+    TRY(note_keys(x, &x->change.txn, true));
+    TRY(note_keys(x, &x->change.txn, false));
+    for (uint32_t i = 0; x->more != NULL && i < paged_list_count(x->more); i++) {
+        SCOPED_ARENA(a);
+        void *part = NULL;
+        TRY(pb_unpack(&sherd__v1__meta_txn_request__descriptor, a, paged_list_get(x->more, i),
+                      &part));
+        TRY(note_keys(x, part, false));
+    }
     for (const struct id_facts *e = x->ids; e != NULL; e = e->hh.next) {
         if (e->id > UINT32_MAX && is_created_or_removed(x, (uint32_t)e->id)) {
             continue;
@@ -479,19 +490,22 @@ static struct status *check_in_cache(struct reference_check *x, struct router *r
 }
 
 struct status *references_txn(struct fiber *f, struct router *r, const struct change *c,
-                              uint64_t since, bool *out_is_done, uint64_t *out_revision)
+                              struct paged_list *more, uint64_t since, bool *out_is_done,
+                              uint64_t *out_revision)
 {
     if (is_of_site(c)) {
-        return meta_txn(f, r->meta, &c->txn, out_is_done, out_revision);
+        return meta_txn_paged(f, r->meta, &c->txn, more, out_is_done, out_revision);
     }
     *out_is_done = false;
     for (int checks = 1;; checks++) {
         SCOPED_ARENA(a);
-        struct reference_check x = {.f = f, .meta = r->meta, .change = *c, .since = since};
+        struct reference_check x = {
+            .f = f, .meta = r->meta, .change = *c, .more = more, .since = since};
         x.change.a = a;
         TRY(check_in_cache(&x, r));
         if (!x.has_conflict) {
-            struct status *st = meta_txn(f, r->meta, &x.change.txn, out_is_done, out_revision);
+            struct status *st =
+                meta_txn_paged(f, r->meta, &x.change.txn, more, out_is_done, out_revision);
             if (!status_is(st, STATUS_CONFLICT)) {
                 return st;
             }
@@ -517,7 +531,7 @@ struct status *references_commit(struct fiber *f, struct router *r, const struct
     bool is_done = false;
     uint64_t revision = 0;
     fiber_mask(f);
-    struct status *st = references_txn(f, r, c, since, &is_done, &revision);
+    struct status *st = references_txn(f, r, c, NULL, since, &is_done, &revision);
     if (st == NULL) {
         st = is_done ? meta_wait_revision(f, r->meta, revision)
                      : status_new(CONFLICT, "the schema was changed by another session");

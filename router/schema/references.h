@@ -16,9 +16,12 @@
 #include "change.h"
 #include "schema_txn.h"
 
-/* As meta_txn(). The author of the change has seen everything up to the revision `since`. */
+struct paged_list;
+
+/* As meta_txn_paged(), but `more` must have no key of a database's descriptor. The author of the change has
+ * seen everything up to the revision `since`. */
 struct status *references_txn(struct fiber *f, struct router *r, const struct change *c,
-                              uint64_t since, bool *out_is_done,
+                              struct paged_list *more, uint64_t since, bool *out_is_done,
                               uint64_t *out_revision) STATUS_MUST_CHECK;
 /* As meta_commit(), for a change that was made from the catalog `seen`, or for NULL from the current one.
  * `s` is the schema transaction that this catalog is from, or NULL. */

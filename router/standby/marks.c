@@ -441,8 +441,8 @@ static struct status *confine_statistics(struct ddl *d, Sherd__V1__StandbyCatalo
     for (size_t i = 0; i < io->n_changes && st == NULL; i++) {
         const Sherd__V1__MetaChange *x = io->changes[i];
         if (puts_under(x, "table/") || puts_under(x, "access/")) {
-            st = catalog_overlay_put_packed(
-                d->f, next, &(Sherd__V1__MetaPut){.key = x->key, .value = x->value});
+            st = catalog_overlay_defer(d->f, next,
+                                       &(Sherd__V1__MetaPut){.key = x->key, .value = x->value});
         }
     }
     for (size_t i = 0; i < io->n_changes && st == NULL; i++) {

@@ -9,5 +9,7 @@
 struct status *compress_bytes(struct slice plain, struct buf *out) STATUS_MUST_CHECK;
 struct status *decompress_bytes(struct slice packed, size_t bytes_max,
                                 struct buf *out) STATUS_MUST_CHECK;
+/* Decompresses the first of several concatenated values, and removes it from *io_packed. */
+struct status *decompress_next(struct slice *io_packed, struct buf *out) STATUS_MUST_CHECK;
 
 #endif

@@ -10,12 +10,30 @@ struct catalog_cache *catalog_cache_load(struct fiber *f, struct meta_client *c)
 /* As catalog_unref(). */
 void catalog_release(struct fiber *f, struct catalog *c);
 
-/* As catalog_overlay_put(), but a table is kept packed, in a seventh of the memory, until it is looked up. */
-struct status *catalog_overlay_put_packed(struct fiber *f, struct catalog *c,
-                                          const Sherd__V1__MetaPut *put) STATUS_MUST_CHECK;
-/* As catalog_table_by_id(), but such a table stays packed. The result ends with the arena or the snapshot. */
+/*
+ * As catalog_overlay_put(), but a table or a sequence is *deferred*: it stays in a compressed page until a
+ * lookup needs it. Lookups give the same results as without that. What they load stays until the snapshot
+ * ends, so a pass over all tables uses the next three functions. It fails if the fiber is out of memory.
+ */
+struct status *catalog_overlay_defer(struct fiber *f, struct catalog *c,
+                                     const Sherd__V1__MetaPut *put) STATUS_MUST_CHECK;
+/* As catalog_table_by_id(), but it loads nothing. The result ends with the arena or the snapshot. */
 const Sherd__V1__TableDesc *catalog_table_briefly(const struct catalog *c, uint32_t id,
                                                   struct arena *a);
+/* An equal snapshot for the work on one table. It is valid as long as the arena, and must not be changed.
+ * Consecutive calls share one until it has loaded too much. */
+struct catalog *catalog_working_copy(struct catalog *c, struct arena *a);
+/* As catalog_each_in_database(), but in any order, and a descriptor is valid only during its call. */
+void catalog_each_briefly(const struct catalog *c, uint32_t database_id,
+                          bool (*fn)(void *ctx, struct slice key, const void *descriptor),
+                          void *ctx);
+
+/* As meta_txn(), for one change that consists of `request` and the packed MetaTxnRequest messages in
+ * `more`, which may be NULL. It must be empty before cluster version 11. */
+struct paged_list;
+struct status *meta_txn_paged(struct fiber *f, struct meta_client *c,
+                              const Sherd__V1__MetaTxnRequest *request, struct paged_list *more,
+                              bool *out_succeeded, uint64_t *out_revision) STATUS_MUST_CHECK;
 
 /* The present state of the node's cache, for the life of `a`. It copies nothing, and any thread may scan it. */
 struct omap;

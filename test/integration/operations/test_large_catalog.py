@@ -4,7 +4,8 @@
 By default a few tables have long defaults. --long has 100,000 ordinary tables. Each step prints what it has cost, and with
 --long its working memory must stay within a bound. That is the rise of the node's resident memory at its peak, less the
 catalog of the tables that the step adds. --scaling also runs with a quarter of the tables, and limits the slope of the
-memory that each operation is charged, which does not depend on scheduling.
+memory that each operation is charged, which does not depend on scheduling. With --padding, which makes each definition that
+much longer, this shows that no operation keeps the uncompressed definitions.
 """
 import argparse
 import concurrent.futures
@@ -30,9 +31,10 @@ NOISE_MB = 20
 # The kB that a step may take for each table. This includes what stays afterwards: the statistics of restored tables,
 # and the first definitions of a branch with their history for a standby.
 STEP_KB = {"backup": 1, "verify": 2, "restore": 2, "standby": 1, "its primary": 1, "branch": 3, "its branch": 1,
-           "drop": 2, "its drop": 2}
+           "trial": 3, "drop": 2, "its drop": 2}
 # The bytes that it may be charged for each table. A step that adds tables frees them before the catalog grows.
-STEP_CHARGED = {"backup": 600, "verify": 1800, "restore": 7500, "standby": 1900, "branch": 7500, "drop": 550}
+STEP_CHARGED = {"backup": 600, "verify": 1800, "trial": 2600, "restore": 2600, "standby": 1900, "branch": 7500, "drop": 550}
+FUNCTION_CHARGED = 1000  # in addition, with --functions
 ADDING_STEPS = {"restore", "standby", "branch", "its branch"}
 SMALL_STORES = {"storage.cache_mb": 8, "storage.write_buffer_mb": 8}  # By default they grow with the machine.
 growth = {}  # step: MB
@@ -92,16 +94,26 @@ def expect_bounded(steps):
         expect(mb <= bound, f"{name} has taken {mb} MB, and may take {bound} MB")
 
 
-def expect_slopes(small, added_tables):
+def expect_slopes(small, args):
+    added_tables = args.long - args.long // 4
     slopes = {name: (charged[name] - small[name]) // added_tables for name in STEP_CHARGED if small[name] is not None}
     print("bytes charged for each table:", slopes, flush=True)
     for name, slope in slopes.items():
-        expect(0 < slope <= STEP_CHARGED[name], f"{name} is charged {slope} bytes for each table")
+        bound = STEP_CHARGED[name] + args.functions * FUNCTION_CHARGED + args.padding // 20
+        expect(charged[name] > 0 and slope <= bound, f"{name} is charged {slope} bytes for each table")
 
 
-def definitions(numbers, default, stride):
+def expect_honest_charges(steps):
+    """Only for the steps that leave nothing behind is the resident memory all working memory."""
+    for name in {"backup", "verify", "trial"} & set(steps):
+        mb = steps[name][1]
+        expect(mb <= (charged[name] >> 20) + 2 * NOISE_MB, f"{name} has taken {mb} MB, but was charged {charged[name] >> 20} MB")
+
+
+def definitions(numbers, default, stride, functions=False):
     return ("".join(f"CREATE TABLE t{n} (id bigserial PRIMARY KEY, note text{default}, {COLUMNS}, "
                     "UNIQUE (attribute_name_1), UNIQUE (attribute_name_2));" for n in numbers) +
+            "".join(f"CREATE INDEX ON t{n} (twice(id));" for n in numbers if functions) +
             "".join(f"INSERT INTO t{n} (note, attribute_name_1) VALUES ('', '{n}');" for n in numbers if n % stride == 0))
 
 
@@ -113,10 +125,13 @@ def create(server, args):
         query(conn, "CREATE DATABASE d1")
     default = f" DEFAULT '{'x' * args.padding}'" if args.padding else ""
     with contextlib.closing(server.connect("d1")) as first:
+        if args.functions:
+            query(first, "CREATE OR REPLACE FUNCTION twice(n bigint) RETURNS bigint IMMUTABLE "
+                         "LANGUAGE plpgsql AS 'BEGIN RETURN 2 * n; END'")
         for start in range(0, args.each, args.batch):
             numbers = range(start, min(start + args.batch, args.each))
             if one(first, f"SELECT to_regclass('t{start}')") is None:
-                query(first, definitions(numbers, default, args.stride))
+                query(first, definitions(numbers, default, args.stride, args.functions))
     for n in range(2, args.databases + 1):
         if f"d{n}" not in present:
             query(conn, f"CREATE DATABASE d{n} TEMPLATE d1")
@@ -149,7 +164,7 @@ def restore(source, args):
 
 
 def indexes(source, args):
-    """VERIFY loads one table at a time, unless an index needs others."""
+    """VERIFY and RESTORE load the other tables that an index needs."""
     query(source.connect(), "CREATE DATABASE indexed")
     cases = ["CREATE INDEX ON t (((ROW(id)::other).x))", "CREATE INDEX ON t ((ROW(id)::other))",
              "CREATE INDEX ON t ((ROW(ROW(id))::nested))", "CREATE INDEX ON t ((ARRAY[ROW(id)::other]))",
@@ -163,6 +178,9 @@ def indexes(source, args):
             query(conn, f"DROP TABLE IF EXISTS t; CREATE TABLE t (id serial); INSERT INTO t VALUES (1); {case}")
             query(conn, f"BACKUP DATABASE indexed TO 'file://{args.dir}/indexed{n}'")
             query(conn, f"VERIFY ARCHIVE 'file://{args.dir}/indexed{n}'")
+            conn.notices.clear()
+            query(conn, f"RESTORE DATABASE indexed AS indexed{n} FROM 'file://{args.dir}/indexed{n}'")
+            expect(not conn.notices, f"{case}: {conn.notices}")
 
 
 def expect_nothing_restored(target):
@@ -218,6 +236,17 @@ def trial(source, args):
     query(conn, "CREATE DATABASE twin TEMPLATE d1")  # One database is too small for a reservation.
     query(conn, f"CREATE ARCHIVE tried TO 'file://{args.dir}/tried'")
     expect_reserving(source, "VERIFY ARCHIVE tried RESTORE", reserves=False)
+
+
+def measured_trial(source, args):
+    conn = source.connect()
+    with tempfile.TemporaryDirectory(dir=args.dir) as place:
+        query(conn, f"CREATE ARCHIVE measured TO 'file://{place}'")
+        with step("trial", source):
+            query(conn, "VERIFY ARCHIVE measured RESTORE")
+        expect(f"tables: {args.each * args.databases}," in "".join(conn.notices), str(conn.notices))
+        query(conn, "DROP ARCHIVE measured")
+        await_jobs(conn)
 
 
 def can_allocate(server, mb):
@@ -357,7 +386,7 @@ def standby(source, args):
 
 
 def full(_, args):
-    """A node that warns of its catalog can be backed up, verified, followed and emptied, and one of its size restores it."""
+    """A node that warns of its catalog can be backed up, verified, tried, followed and emptied, and one of its size restores it."""
     values = {**args.values, **SMALL_STORES, "node.memory_mb": args.full_mb, "sql.session_memory_mb": 64}
     filled = argparse.Namespace(**{**vars(args), "values": values, "dir": f"{args.dir}/full", "each": 0, "databases": 1})
     with PatientServer(values=values) as source:
@@ -383,6 +412,7 @@ def full(_, args):
         print(f"{args.full_mb} MB hold {filled.each} tables", flush=True)
         expect(filled.each > 40 * args.full_mb, "a table is refused too early")
         restore(source, filled)
+        measured_trial(source, filled)
         with PatientServer(values=values) as other:
             conn = other.start().connect()
             query(conn, f"CREATE STANDBY 'host=127.0.0.1 port={source.ports['sql']} user=sherd'")
@@ -397,12 +427,12 @@ def full(_, args):
 
 
 CASES = {"restore": restore, "standby": standby, "branch": branch, "failover": failover, "cancel": cancel, "trial": trial,
-         "refusal": refusal, "small_node": small_node, "reservation": reservation, "full": full,
+         "refusal": refusal, "small_node": small_node, "reservation": reservation, "full": full, "tried": measured_trial,
          "indexes": indexes, "beside": restore_beside_statements, "create": lambda *_: None}
 
 
 def run(args):
-    args.each, args.padding, args.batch = (args.long // args.databases, 0, 200) if args.long else (60, 200000, 20)
+    args.each, args.padding, args.batch = (args.long // args.databases, args.padding, 200) if args.long else (60, 200000, 20)
     with tempfile.TemporaryDirectory(prefix="sherd-test-") as scratch:
         args.dir = args.dir or scratch
         args.values = {"backup.directories": f"[{args.dir}]", **(SMALL_STORES if args.long else {})}
@@ -430,6 +460,8 @@ def main():
     parser.add_argument("--port", type=int, help="of the source cluster, for --dir")
     parser.add_argument("--source", metavar="SHERDD", help="the server of an earlier release, which then writes the backup")
     parser.add_argument("--scaling", action="store_true")
+    parser.add_argument("--padding", type=int, default=0, help="the length of a default in each table")
+    parser.add_argument("--functions", action="store_true", help="each table has an index on a user's function")
     parser.add_argument("--full-mb", type=int, default=320, help="node.memory_mb in the case full")
     args = parser.parse_args()
     args.cases = args.cases or ["restore", "standby", *([] if args.long else ["indexes"])]
@@ -439,9 +471,12 @@ def main():
         charged.update(dict.fromkeys(STEP_CHARGED))
         run(argparse.Namespace(**{**vars(args), "long": args.long // 4, "dir": None}))
     small = dict(charged)
-    expect_bounded(run(args))
+    steps = run(args)
+    if not args.padding:
+        expect_bounded(steps)
     if args.scaling:
-        expect_slopes(small, args.long - args.long // 4)
+        expect_slopes(small, args)
+        expect_honest_charges(steps)
 
 
 if __name__ == "__main__":

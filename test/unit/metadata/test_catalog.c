@@ -5,6 +5,9 @@
 #include "base/check.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "base/scoped.h"
+#include "metadata/large_catalog.h"
+#include "metadata/schema_tables.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -283,6 +286,151 @@ static void an_overlay_hides_and_adds_and_leaves_its_base(void **state)
     with_node(overlay_body);
 }
 
+/* ---- deferred tables ---- */
+
+enum { FIRST_ID = 20000, TABLE_COUNT = 700, LOOKUP_KINDS = 14 };
+
+struct transcript {
+    const struct catalog *c;
+    uint64_t sum;
+};
+
+static bool note_table(void *ctx, const Sherd__V1__TableDesc *t)
+{
+    struct transcript *x = ctx;
+    if (t != NULL) {
+        x->sum += t->id * (t->version + 1);
+        x->sum += catalog_table_by_id(x->c, t->id + 1) != NULL; /* This loads during a scan. */
+    }
+    return true;
+}
+
+static void note_hit(void *ctx, const struct catalog_hit *hit)
+{
+    note_table(ctx, (const Sherd__V1__TableDesc *)hit->desc);
+}
+
+static bool note_member(void *ctx, struct slice key, const void *descriptor)
+{
+    (void)key;
+    return note_table(ctx, descriptor);
+}
+
+/* It uses a copy, so that no lookup profits from what another has loaded. */
+static uint64_t look_up(const struct catalog *base, int kind, uint32_t id)
+{
+    SCOPED_ARENA(a);
+    struct catalog *c = catalog_overlay(base);
+    struct transcript x = {.c = c};
+    struct slice name = slice_str(arena_printf(a, "t%u", id));
+    switch (kind) {
+    case 0:
+        note_table(&x, catalog_table_by_id(c, id));
+        break;
+    case 1:
+        note_table(&x, catalog_table_briefly(c, id, a));
+        break;
+    case 2:
+        note_table(&x, catalog_table(catalog_working_copy(c, a), 16385, name));
+        break;
+    case 3:
+        note_table(&x, catalog_index(c, 16385, slice_str(arena_printf(a, "(i%u", id)), NULL));
+        break;
+    case 4:
+        catalog_search_oid(c, id + TABLE_COUNT, note_hit, &x);
+        break;
+    case 5:
+        catalog_search_mentions(c, id, note_hit, &x);
+        break;
+    case 6:
+        catalog_search_name(c, name, false, note_hit, &x);
+        break;
+    case 7:
+        catalog_search_name(c, slice_str(id % 2 ? "t201" : "(i"), true, note_hit, &x);
+        break;
+    case 8:
+        catalog_search_owner(c, catalog_table_briefly(c, FIRST_ID, a)->owner, note_hit, &x);
+        break;
+    case 9:
+        catalog_each_table(c, note_table, &x);
+        break;
+    case 10:
+        catalog_each_table_in(c, 16385, note_table, &x);
+        break;
+    case 11:
+        catalog_each_in_database(c, 16384, note_member, &x);
+        break;
+    case 12:
+        catalog_each_briefly(c, 16384, note_member, &x);
+        break;
+    default:
+        x.sum = catalog_type_by_id(c, id) != NULL;
+    }
+    catalog_unref(c);
+    return x.sum;
+}
+
+static void put_version(struct catalog *c, uint32_t id, uint64_t version, bool is_deferred)
+{
+    SCOPED_ARENA(a);
+    struct table t;
+    table(&t, id, arena_printf(a, version == 0 ? "t%u" : "u%u", id), arena_printf(a, "(i%u", id));
+    t.desc.version = version;
+    t.desc.database_id = 16384;
+    t.index.oid = id + TABLE_COUNT;
+    Sherd__V1__MetaPut put = {.key = pb_bytes(meta_key_in(a, META_PREFIX_TABLE, id, 4)),
+                              .value = pb_bytes(pb_pack_in(&t.desc, a))};
+    if (is_deferred) {
+        OK(catalog_overlay_defer(NULL, c, &put));
+    } else {
+        catalog_overlay_put(c, pb_slice(put.key), pb_slice(put.value));
+    }
+}
+
+static struct catalog *many_tables(bool is_deferred)
+{
+    struct catalog *c = catalog_overlay(NULL);
+    for (uint32_t i = 0; i < TABLE_COUNT; i++) {
+        put_version(c, FIRST_ID + i, 0, is_deferred);
+    }
+    put_version(c, FIRST_ID + 1, 1, false);
+    put_version(c, FIRST_ID + 2, 1, is_deferred);
+    overlay_delete(c, META_PREFIX_TABLE, FIRST_ID + 3, 4);
+    return c;
+}
+
+static void deferring_changes_no_lookup(void **state)
+{
+    (void)state;
+    static const uint32_t numbers[] = {0, 1, 2, 3, 255, 256, TABLE_COUNT - 1, TABLE_COUNT};
+    struct catalog *plain = many_tables(false), *deferred = many_tables(true);
+    for (int kind = 0; kind < LOOKUP_KINDS; kind++) {
+        assert_int_not_equal(look_up(plain, kind, FIRST_ID), 0);
+        for (size_t i = 0; i < sizeof(numbers) / sizeof(*numbers); i++) {
+            uint32_t id = FIRST_ID + numbers[i];
+            assert_int_equal(look_up(deferred, kind, id), look_up(plain, kind, id));
+        }
+    }
+    catalog_unref(plain);
+    catalog_unref(deferred);
+}
+
+static void a_working_copy_is_renewed(void **state)
+{
+    (void)state;
+    SCOPED_ARENA(a);
+    struct catalog *c = many_tables(true), *first = catalog_working_copy(c, a);
+    assert_ptr_equal(catalog_working_copy(c, a), first);
+    for (uint32_t i = 4; i < TABLE_COUNT; i++) {
+        assert_non_null(catalog_table_by_id(catalog_working_copy(c, a), FIRST_ID + i));
+    }
+    assert_ptr_not_equal(catalog_working_copy(c, a), first);
+    put_version(c, FIRST_ID, 7, false);
+    assert_int_equal(catalog_table_by_id(catalog_working_copy(c, a), FIRST_ID)->version, 7);
+    catalog_unref(c);
+    assert_int_equal(catalog_table_by_id(first, FIRST_ID)->version, 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -290,6 +438,8 @@ int main(void)
         cmocka_unit_test(other_changes_make_no_new_snapshot),
         cmocka_unit_test(a_damaged_descriptor_is_left_out),
         cmocka_unit_test(an_overlay_hides_and_adds_and_leaves_its_base),
+        cmocka_unit_test(deferring_changes_no_lookup),
+        cmocka_unit_test(a_working_copy_is_renewed),
     };
     log_set_level((enum log_level)(LOG_ERROR + 1));
     return cmocka_run_group_tests(tests, NULL, NULL);
