@@ -14,11 +14,16 @@ struct compressed_page {
     uint32_t first, end; /* its items */
 };
 
+struct plain_page {
+    struct buf bytes;
+    uint32_t offsets[PAGE_ITEMS];
+};
+
 struct paged_list {
     struct arena *arena;
     struct buf pages;          /* of struct compressed_page */
-    struct buf open;           /* the items from `closed` on */
-    struct buf plain;          /* the items of `at` */
+    struct plain_page open;    /* the items from `closed` on */
+    struct plain_page plain;   /* the items of `at` */
     struct compressed_page at; /* the page that was read last */
     uint32_t count, closed;
     size_t bytes;
@@ -28,8 +33,8 @@ static void free_buffers(void *list)
 {
     struct paged_list *l = list;
     buf_deinit(&l->pages);
-    buf_deinit(&l->open);
-    buf_deinit(&l->plain);
+    buf_deinit(&l->open.bytes);
+    buf_deinit(&l->plain.bytes);
 }
 
 struct paged_list *paged_list_create(struct arena *a)
@@ -48,16 +53,17 @@ static void expect_success(const struct status *st)
 
 uint32_t paged_list_add(struct paged_list *l, struct slice bytes)
 {
-    if (l->open.len >= PAGE_BYTES || l->count - l->closed == PAGE_ITEMS) {
+    if (l->open.bytes.len >= PAGE_BYTES || l->count - l->closed == PAGE_ITEMS) {
         SCOPED_BUF(compressed);
-        expect_success(compress_bytes(buf_slice(&l->open), &compressed));
+        expect_success(compress_bytes(buf_slice(&l->open.bytes), &compressed));
         struct compressed_page page = {arena_drain(l->arena, &compressed), l->closed, l->count};
         buf_put(&l->pages, &page, sizeof(page));
-        buf_clear(&l->open);
+        buf_clear(&l->open.bytes);
         l->closed = l->count;
     }
-    buf_put_varint(&l->open, bytes.len);
-    buf_put_slice(&l->open, bytes);
+    l->open.offsets[l->count - l->closed] = (uint32_t)l->open.bytes.len;
+    buf_put_varint(&l->open.bytes, bytes.len);
+    buf_put_slice(&l->open.bytes, bytes);
     l->bytes += bytes.len;
     return l->count++;
 }
@@ -68,13 +74,11 @@ static int compare_with_page(const void *item, const void *page)
     return *(const uint32_t *)item < p->first ? -1 : *(const uint32_t *)item >= p->end;
 }
 
-static struct slice item_in(const struct buf *page, uint32_t position)
+static struct slice item_in(const struct plain_page *page, uint32_t position)
 {
     struct reader r;
-    reader_init(&r, buf_slice(page));
-    for (; position > 0; position--) {
-        (void)read_bytes(&r);
-    }
+    reader_init(&r, buf_slice(&page->bytes));
+    (void)read_raw(&r, page->offsets[position]);
     return read_bytes(&r);
 }
 
@@ -89,8 +93,14 @@ struct slice paged_list_get(struct paged_list *l, uint32_t item)
             &item, l->pages.data, l->pages.len / sizeof(*page), sizeof(*page), compare_with_page);
         ASSERT(page != NULL);
         l->at = *page;
-        buf_clear(&l->plain);
-        expect_success(decompress_bytes(page->bytes, UINT32_MAX, &l->plain));
+        buf_clear(&l->plain.bytes);
+        expect_success(decompress_bytes(page->bytes, UINT32_MAX, &l->plain.bytes));
+        struct reader r;
+        reader_init(&r, buf_slice(&l->plain.bytes));
+        for (uint32_t i = 0; i < page->end - page->first; i++) {
+            l->plain.offsets[i] = (uint32_t)(l->plain.bytes.len - reader_left(&r));
+            (void)read_bytes(&r);
+        }
     }
     return item_in(&l->plain, item - l->at.first);
 }

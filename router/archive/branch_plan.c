@@ -206,7 +206,8 @@ static struct status *probe(struct branching *x, bool of_changes)
 {
     x->span_bytes = 0;
     for (int round = 0; round < PROBE_ROUNDS; round++) {
-        struct span_set spans = {.a = x->a};
+        SCOPED_ARENA(a);
+        struct span_set spans = {.a = a};
         for (struct source *s = x->v; s < x->v + x->n; s++) {
             if (s->extent == EXTENT_UNKNOWN && (s->inherited != NULL) == of_changes) {
                 s->bytes = 0;

@@ -311,8 +311,9 @@ static struct status *poll_primary(struct fiber *f, struct rounds *x)
                : NULL;
 }
 
+/* The changes and the wipes go to the list, and all else to *out, in the arena of the list. */
 static struct status *read_catalog(struct fiber *f, struct rounds *x, uint64_t moment,
-                                   struct arena *a, Sherd__V1__StandbyCatalog *out)
+                                   struct change_list *changes, Sherd__V1__StandbyCatalog *out)
 {
     Sherd__V1__StandbyCatalogRequest request = SHERD__V1__STANDBY_CATALOG_REQUEST__INIT;
     Sherd__V1__SiteRequest q = SHERD__V1__SITE_REQUEST__INIT;
@@ -322,17 +323,20 @@ static struct status *read_catalog(struct fiber *f, struct rounds *x, uint64_t m
     q.catalog = &request;
     sherd__v1__standby_catalog__init(out);
     do {
+        SCOPED_ARENA(a);
         Sherd__V1__SiteReply *reply = NULL;
         TRY(rounds_call(f, x, &x->links[0], &q, a, &reply));
         TRY(need_answer(reply->catalog));
+        TRY(change_list_add_all(f, changes, reply->catalog));
+        reply->catalog->n_changes = reply->catalog->n_wipes = 0;
+        TRY(pb_copy(reply->catalog, changes->a, (void **)&reply->catalog));
         out->revision = out->revision != 0 ? out->revision : reply->catalog->revision;
         out->last_object_id = reply->catalog->last_object_id;
         out->branches = reply->catalog->branches;
         out->n_branches = reply->catalog->n_branches;
-        marks_join_changes(a, out, reply->catalog);
         request.start_key = reply->catalog->next_key;
     } while (request.start_key.len > 0);
-    return NULL;
+    return change_list_condense(f, changes);
 }
 
 /* ---- a round ---- */
@@ -403,7 +407,8 @@ static struct status *pass_primary(struct fiber *f, struct rounds *x, uint64_t m
 }
 
 static struct status *store_mark(struct fiber *f, struct rounds *x, uint64_t moment,
-                                 Sherd__V1__StandbyCatalog *catalog)
+                                 struct change_list *changes,
+                                 const Sherd__V1__StandbyCatalog *catalog)
 {
     Sherd__V1__StandbyMark mark = SHERD__V1__STANDBY_MARK__INIT;
     Sherd__V1__StandbyProgress next = SHERD__V1__STANDBY_PROGRESS__INIT;
@@ -411,7 +416,7 @@ static struct status *store_mark(struct fiber *f, struct rounds *x, uint64_t mom
     mark.drawn_ms = x->drawn_ms;
     mark.revision = catalog->revision;
     mark.is_whole = !is_continuous(x) || x->progress.newest->revision == 0;
-    TRY(marks_check_memory(f, x->run->router, catalog, &mark.reserved_mb));
+    TRY(marks_check_memory(f, x->run->router, changes, &mark.reserved_mb));
     TRY(pass_primary(f, x, moment, catalog->last_object_id, &mark.local));
     next.state = STATE(FOLLOWING);
     next.newest = &mark;
@@ -421,7 +426,7 @@ static struct status *store_mark(struct fiber *f, struct rounds *x, uint64_t mom
     next.comparisons = x->progress.comparisons;
     next.rescued_ms = x->progress.rescued_ms;
     crash_at(CRASH_STANDBY_WRITTEN);
-    struct status *st = marks_store(f, x->run, catalog, &next);
+    struct status *st = marks_store(f, x->run, changes, &next);
     if (st != NULL) {
         unload(x);
         return st;
@@ -444,18 +449,19 @@ static struct status *bring_to(struct fiber *f, struct rounds *x, uint64_t momen
 {
     SCOPED_ARENA(a);
     Sherd__V1__StandbyCatalog catalog;
+    struct change_list changes = {.a = a};
     bool is_early = bug_on(BUG_STANDBY_EARLY_CATALOG);
     if (is_early) {
-        TRY(read_catalog(f, x, moment, a, &catalog));
+        TRY(read_catalog(f, x, moment, &changes, &catalog));
     }
     TRY(rounds_advance(f, x, moment));
     if (!is_early && is_at(x, moment)) {
-        TRY(read_catalog(f, x, moment, a, &catalog));
+        TRY(read_catalog(f, x, moment, &changes, &catalog));
     }
     if (is_at(x, moment) && add_branches(x, &catalog, moment)) {
         TRY(rounds_advance(f, x, moment));
     }
-    return is_at(x, moment) ? store_mark(f, x, moment, &catalog) : rounds_note(f, x);
+    return is_at(x, moment) ? store_mark(f, x, moment, &changes, &catalog) : rounds_note(f, x);
 }
 
 static struct status *run_round(struct fiber *f, struct rounds *x)

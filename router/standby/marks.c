@@ -19,8 +19,6 @@
 #include "metadata/timestamps.h"
 #include "stats/known.h"
 
-#include <stdlib.h>
-
 enum {
     PART_BYTES = 2 << 20,
     CHANGES_AT_ONCE = 1024,
@@ -63,60 +61,47 @@ void marks_join_changes(struct arena *a, Sherd__V1__StandbyCatalog *io,
     io->n_wipes += later->n_wipes;
 }
 
-static int by_key_then_age(const void *x, const void *y)
-{
-    const Sherd__V1__MetaChange *p = *(Sherd__V1__MetaChange *const *)x;
-    const Sherd__V1__MetaChange *q = *(Sherd__V1__MetaChange *const *)y;
-    int order = slice_cmp(pb_slice(p->key), pb_slice(q->key));
-    return order != 0 ? order : order_u64(p->mod_revision, q->mod_revision);
-}
-
-/* Leaves the last change of each key. */
-static void condense(Sherd__V1__StandbyCatalog *c)
-{
-    size_t count = c->n_changes;
-    for (size_t i = 0; i < count; i++) {
-        c->changes[i]->mod_revision = i;
-    }
-    if (count > 1) {
-        qsort((void *)c->changes, count, sizeof(Sherd__V1__MetaChange *), by_key_then_age);
-    }
-    c->n_changes = 0;
-    for (size_t i = 0; i < count; i++) {
-        if (i + 1 == count ||
-            !slice_eq(pb_slice(c->changes[i]->key), pb_slice(c->changes[i + 1]->key))) {
-            c->changes[c->n_changes++] = c->changes[i];
-        }
-    }
-}
+/* What is left of a condensed list. */
+struct remainder {
+    const struct change_list *list;
+    uint32_t change;
+    int wipe;
+};
 
 /* Takes from *io_rest as much as fits into one change of the metadata. The wipes come last. */
-static Sherd__V1__StandbyCatalog take_part(Sherd__V1__StandbyCatalog *io_rest)
+static Sherd__V1__StandbyCatalog take_part(struct arena *a, struct remainder *io_rest)
 {
+    SCOPED_BUF(pointers);
+    const struct change_list *l = io_rest->list;
     Sherd__V1__StandbyCatalog part = SHERD__V1__STANDBY_CATALOG__INIT;
     size_t bytes = 0;
-    part.changes = io_rest->changes;
-    for (; io_rest->n_changes > 0 && bytes < PART_BYTES; io_rest->n_changes--, part.n_changes++) {
-        bytes += ITEM_BYTES + pb_packed_size(*io_rest->changes++);
+    for (; io_rest->change < change_list_count(l) && bytes < PART_BYTES; part.n_changes++) {
+        Sherd__V1__MetaChange *x = ARENA_NEW(a, Sherd__V1__MetaChange);
+        *x = change_list_at(l, io_rest->change++);
+        x->key = pb_bytes_in(a, pb_slice(x->key));
+        x->value = pb_bytes_in(a, pb_slice(x->value));
+        buf_put(&pointers, (const void *)&x, sizeof(void *));
+        bytes += ITEM_BYTES + pb_packed_size(x);
     }
-    part.wipes = io_rest->wipes;
-    for (; io_rest->n_wipes > 0 && bytes < PART_BYTES; io_rest->n_wipes--, part.n_wipes++) {
-        bytes += ITEM_BYTES + pb_packed_size(*io_rest->wipes++);
+    part.changes = ARENA_ARRAY(a, Sherd__V1__MetaChange *, part.n_changes + 1);
+    slice_copy((void *)part.changes, buf_slice(&pointers));
+    part.wipes = l->wipes.n > 0 ? l->wipes.v + io_rest->wipe : NULL;
+    for (; io_rest->wipe < l->wipes.n && bytes < PART_BYTES; part.n_wipes++) {
+        bytes += ITEM_BYTES + pb_packed_size(l->wipes.v[io_rest->wipe++]);
     }
     return part;
 }
 
-static bool is_empty(const Sherd__V1__StandbyCatalog *c)
+static bool is_empty(const struct remainder *rest)
 {
-    return c->n_changes + c->n_wipes == 0;
+    return rest->change == change_list_count(rest->list) && rest->wipe == rest->list->wipes.n;
 }
 
 /* Takes the next part, in the form in which it is kept until it is published. */
-static struct status *pack_part(struct ddl *d, Sherd__V1__StandbyCatalog *io_rest,
-                                struct slice *out)
+static struct status *pack_part(struct ddl *d, struct remainder *io_rest, struct slice *out)
 {
     SCOPED_ARENA(a);
-    Sherd__V1__StandbyCatalog part = take_part(io_rest);
+    Sherd__V1__StandbyCatalog part = take_part(a, io_rest);
     Sherd__V1__StandbyCatalog small = SHERD__V1__STANDBY_CATALOG__INIT;
     if (version_has(meta_version(d->router->meta), FEATURE_LARGE_CATALOGS) &&
         pb_packed_size(&part) >= COMPRESS_BYTES_MIN) {
@@ -185,17 +170,17 @@ static struct slice part_key(struct ddl *d, uint64_t moment, uint32_t index)
 
 /* Appends the changes of a waiting mark. */
 static struct status *read_parts(struct ddl *d, const Sherd__V1__StandbyMark *mark,
-                                 Sherd__V1__StandbyCatalog *io)
+                                 struct change_list *io)
 {
     for (uint32_t i = 0; i < mark->parts; i++) {
+        SCOPED_ARENA(a);
         struct slice value;
         Sherd__V1__StandbyCatalog *part = NULL;
         if (!meta_get(d->router->meta, part_key(d, mark->moment, i), &value, NULL)) {
             return status_new(CORRUPT, "a stored mark lacks some of its changes");
         }
-        TRY(unpack_part(d->a, value, &part));
-        marks_join_changes(d->a, io, part);
-        TRY(turn_share(d->f));
+        TRY(unpack_part(a, value, &part));
+        TRY(change_list_add_all(d->f, io, part));
     }
     return NULL;
 }
@@ -272,26 +257,27 @@ struct packed_parts {
     int n, cap;
 };
 
-/* Merges the changes of the marks into at least one part. They are decoded only here, before the catalog grows. */
+/* Merges the changes of the marks into at least one part. */
 static struct status *merge_marks(struct ddl *d, Sherd__V1__StandbyMark *const *marks, int count,
                                   struct packed_parts *out)
 {
     SCOPED_CHANGE(scratch, d->f, d->router);
-    Sherd__V1__StandbyCatalog all = SHERD__V1__STANDBY_CATALOG__INIT;
+    struct change_list all = {.a = scratch.a};
     for (int i = 0; i < count; i++) {
         if (marks[i]->is_whole) {
             Sherd__V1__StandbyCatalog present = SHERD__V1__STANDBY_CATALOG__INIT;
             publish_delete_all(&scratch, &present);
-            all.n_changes = 0;
-            marks_join_changes(scratch.a, &all, &present);
+            all.runs.n = 0;
+            TRY(change_list_add_all(d->f, &all, &present));
         }
         TRY(read_parts(&scratch, marks[i], &all));
     }
-    condense(&all);
+    TRY(change_list_condense(d->f, &all));
+    struct remainder rest = {.list = &all};
     do {
         TRY(ARENA_ROOM(d->a, out));
-        TRY(pack_part(d, &all, &out->v[out->n++]));
-    } while (!is_empty(&all));
+        TRY(pack_part(d, &rest, &out->v[out->n++]));
+    } while (!is_empty(&rest));
     return NULL;
 }
 
@@ -372,13 +358,14 @@ static const Sherd__V1__StandbyMark *mark_to_join(struct ddl *d, const struct si
 }
 
 struct status *marks_check_memory(struct fiber *f, struct router *r,
-                                  const Sherd__V1__StandbyCatalog *c, uint32_t *out_mb)
+                                  const struct change_list *changes, uint32_t *out_mb)
 {
     uint64_t bytes = 0;
-    for (size_t i = 0; i < c->n_changes; i++) {
-        struct slice key = pb_slice(c->changes[i]->key);
-        if (!c->changes[i]->deleted && !meta_get(r->meta, key, NULL, NULL)) {
-            bytes += catalog_key_bytes(key, pb_slice(c->changes[i]->value));
+    for (uint32_t i = 0; i < change_list_count(changes); i++) {
+        Sherd__V1__MetaChange x = change_list_at(changes, i);
+        struct slice key = pb_slice(x.key);
+        if (!x.deleted && !meta_get(r->meta, key, NULL, NULL)) {
+            bytes += catalog_key_bytes(key, pb_slice(x.value));
         }
         TRY(i % CHANGES_AT_ONCE == CHANGES_AT_ONCE - 1 ? turn_share(f) : NULL);
     }
@@ -388,18 +375,19 @@ struct status *marks_check_memory(struct fiber *f, struct router *r,
 
 /* The last part is left in d's change. */
 static struct status *put_waiting(struct ddl *d, const struct site_run *run,
-                                  Sherd__V1__StandbyMark mark,
-                                  const Sherd__V1__StandbyCatalog *changes)
+                                  Sherd__V1__StandbyMark mark, const struct change_list *changes)
 {
-    Sherd__V1__StandbyCatalog rest = SHERD__V1__STANDBY_CATALOG__INIT;
+    struct change_list all = {.a = d->a};
+    struct remainder rest = {.list = &all};
     const Sherd__V1__StandbyMark *replaced = mark.is_whole ? NULL : mark_to_join(d, run);
     if (replaced != NULL) {
-        TRY(read_parts(d, replaced, &rest));
+        TRY(read_parts(d, replaced, &all));
     }
-    marks_join_changes(d->a, &rest, changes);
-    condense(&rest);
+    TRY(change_list_join(&all, changes));
+    TRY(change_list_condense(d->f, &all));
     if (bug_on(BUG_STANDBY_WIPE_EARLY)) {
-        TRY(publish_wipes_at_once(d, &rest));
+        Sherd__V1__StandbyCatalog wipes = {.wipes = all.wipes.v, .n_wipes = (size_t)all.wipes.n};
+        TRY(publish_wipes_at_once(d, &wipes));
     }
     while (!is_empty(&rest)) {
         struct slice part;
@@ -431,50 +419,53 @@ static bool puts_under(const Sherd__V1__MetaChange *change, const char *prefix)
 }
 
 /* The primary has judged by its own nodes (stats/regions.c). The rules may be among the same changes. */
-static struct status *confine_statistics(struct ddl *d, Sherd__V1__StandbyCatalog *io)
+static struct status *confine_statistics(struct ddl *d, struct change_list *io)
 {
-    if (io->n_changes == 0 || !placement_can_divide_nodes(d->router->meta)) {
+    uint32_t count = change_list_count(io);
+    if (count == 0 || !placement_can_divide_nodes(d->router->meta)) {
         return NULL;
     }
     struct catalog *next = catalog_overlay(d->catalog);
+    struct change_list bare = {.a = io->a};
     struct status *st = NULL;
-    for (size_t i = 0; i < io->n_changes && st == NULL; i++) {
-        const Sherd__V1__MetaChange *x = io->changes[i];
-        if (puts_under(x, "table/") || puts_under(x, "access/")) {
+    for (uint32_t i = 0; i < count && st == NULL; i++) {
+        Sherd__V1__MetaChange x = change_list_at(io, i);
+        if (puts_under(&x, "table/") || puts_under(&x, "access/")) {
             st = catalog_overlay_defer(d->f, next,
-                                       &(Sherd__V1__MetaPut){.key = x->key, .value = x->value});
+                                       &(Sherd__V1__MetaPut){.key = x.key, .value = x.value});
         }
     }
-    for (size_t i = 0; i < io->n_changes && st == NULL; i++) {
-        Sherd__V1__MetaChange *x = io->changes[i];
-        if (!puts_under(x, STATS_PREFIX)) {
+    for (uint32_t i = 0; i < count && st == NULL; i++) {
+        Sherd__V1__MetaChange x = change_list_at(io, i);
+        if (!puts_under(&x, STATS_PREFIX)) {
             continue;
         }
         SCOPED_ARENA(a);
         const Sherd__V1__TableDesc *t =
-            catalog_table_briefly(next, get_u32(x->key.data + x->key.len - 4), a);
-        if (t != NULL && stats_are_confined(d->router, next, t)) {
-            struct slice bare = pb_slice(x->value);
-            st = stats_remove_values(a, &bare);
-            x->value = pb_bytes_in(d->a, bare);
+            catalog_table_briefly(next, get_u32(x.key.data + x.key.len - 4), a);
+        if (t != NULL && stats_are_confined(d->router, catalog_working_copy(next, a), t)) {
+            struct slice value = pb_slice(x.value);
+            st = stats_remove_values(a, &value);
+            x.value = pb_bytes(value);
+            st = st != NULL ? st : change_list_add(&bare, &x);
         }
         st = st != NULL ? st : turn_share(d->f);
     }
     catalog_unref(next);
-    return st;
+    TRY(st);
+    TRY(change_list_join(io, &bare));
+    return change_list_condense(d->f, io);
 }
 
-struct status *marks_store(struct fiber *f, struct site_run *run,
-                           Sherd__V1__StandbyCatalog *changes,
+struct status *marks_store(struct fiber *f, struct site_run *run, struct change_list *changes,
                            const Sherd__V1__StandbyProgress *progress)
 {
     SCOPED_CHANGE(d, f, run->router);
     const Sherd__V1__StandbyMark *mark = progress->newest;
-    condense(changes);
     TRY(confine_statistics(&d, changes));
     TRY(run_own(&d, run, NULL));
-    Sherd__V1__StandbyCatalog rest = *changes;
-    Sherd__V1__StandbyCatalog part = take_part(&rest);
+    struct remainder rest = {.list = changes};
+    Sherd__V1__StandbyCatalog part = take_part(d.a, &rest);
     /* A promotion may be meant to keep less than its last round brings. */
     bool is_due =
         run->site->delay_ms == 0 && (run->site->role == SHERD__V1__SITE_ROLE__SITE_STANDBY ||

@@ -2,6 +2,7 @@
 #ifndef ROUTER_STANDBY_MARKS_H
 #define ROUTER_STANDBY_MARKS_H
 
+#include "change_list.h"
 #include "run.h"
 
 enum { MARKS_WAITING_MAX = 1000 };
@@ -14,11 +15,11 @@ void marks_put_progress(struct ddl *d, const Sherd__V1__StandbyProgress *progres
 /* Computes what the mark reserves for its new objects. If a node lacks that, it fails, and the standby stays
  * at its last mark. */
 struct status *marks_check_memory(struct fiber *f, struct router *r,
-                                  const Sherd__V1__StandbyCatalog *c,
+                                  const struct change_list *changes,
                                   uint32_t *out_mb) STATUS_MUST_CHECK;
-/* Stores the progress, and its newest mark with these changes. Without a delay it may publish the mark too. */
-struct status *marks_store(struct fiber *f, struct site_run *run,
-                           Sherd__V1__StandbyCatalog *changes,
+/* Stores the progress, and its newest mark with these condensed changes.
+ * Without a delay it may publish the mark too. */
+struct status *marks_store(struct fiber *f, struct site_run *run, struct change_list *changes,
                            const Sherd__V1__StandbyProgress *progress) STATUS_MUST_CHECK;
 /* Deletes what an interrupted marks_store() has left above the newest mark. */
 struct status *marks_tidy(struct fiber *f, const struct site_run *run,

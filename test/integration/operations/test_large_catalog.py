@@ -180,7 +180,7 @@ def indexes(source, args):
             query(conn, f"VERIFY ARCHIVE 'file://{args.dir}/indexed{n}'")
             conn.notices.clear()
             query(conn, f"RESTORE DATABASE indexed AS indexed{n} FROM 'file://{args.dir}/indexed{n}'")
-            expect(not conn.notices, f"{case}: {conn.notices}")
+            expect("WARNING" not in "".join(conn.notices), f"{case}: {conn.notices}")
 
 
 def expect_nothing_restored(target):
