@@ -19,19 +19,18 @@
  * snapshot first, while other fibers run, and all loops adopt it in the turn in which they get the change.
  *
  * An overlay may have deferred descriptors (deferred.h). Before a lookup reads the map, it loads those that
- * could match. So lookups use entry_at() and scan(), and never the map itself.
+ * could match. So lookups use catalog_entry() and catalog_scan(), and never the map itself.
  */
 #include "metadata/catalog.h"
 
-#include "base/account.h"
 #include "base/check.h"
 #include "base/log.h"
 #include "base/loops.h"
 #include "base/mem.h"
 #include "base/scoped.h"
 #include "base/turn.h"
+#include "catalog_impl.h"
 #include "client_impl.h"
-#include "deferred.h"
 #include "descriptors.h"
 #include "keys.h"
 #include "mentions.h"
@@ -45,45 +44,6 @@
 
 /* A map of fewer keys is decoded, or freed, within a turn. */
 enum { LOAD_ASIDE_KEYS = 4096, FREE_ASIDE_KEYS = 100000 };
-
-enum name_kind {
-    NAME_DATABASE = 'd',
-    NAME_SCHEMA = 's',
-    NAME_TABLE = 't',
-    NAME_SEQUENCE = 'q',
-    NAME_INDEX = 'i',
-    NAME_TYPE = 'y',
-    NAME_ROUTINE = 'f', /* its database is the scope */
-    NAME_ANY = 'n',
-    NAME_OID = 'o',
-    NAME_COMMENTED = 'c',
-    NAME_MENTION = 'm',
-    NAME_OWNER = 'w',
-    NAME_ACCESS = 'a',
-    NAME_MEMBER = 'b', /* its database is the scope */
-    NAME_ROLE = 'r',   /* its oid is the scope */
-    NAME_LOADED = 'l', /* marks the deferred item whose number is the scope */
-};
-
-struct catalog {
-    uint32_t refs;
-    uint64_t revision;
-    uint64_t newest_index; /* see catalog_newest_index() */
-    uint64_t routines_stamp;
-    struct omap map;
-    struct omap_entry *
-        *retired; /* what an overlay has replaced: lookups live as long as the snapshot */
-    size_t retired_count;
-    uint64_t previous_revision; /* of the snapshot that the cache has made this one from */
-    bool has_name_clash;        /* catalog_overlay_rebase() has overwritten a name */
-    struct omap changed;        /* the keys in which they differ */
-    struct deferred *deferred;  /* or NULL */
-    uint64_t
-        deferred_initials; /* a bit for the first byte of each of their names: see initial_bit() */
-    struct catalog *working; /* the present result of catalog_working_copy(), or NULL */
-    size_t working_keys;     /* its size at the previous call */
-    size_t working_step;     /* the most that it has grown between two calls */
-};
 
 struct catalog_cache {
     struct meta_client *client;
@@ -102,17 +62,6 @@ static const struct key_info *kind_of(struct slice key)
 }
 
 /* ---- names ---- */
-
-static void name_key(struct buf *out, enum name_kind kind, uint32_t scope, struct slice name)
-{
-    buf_clear(out);
-    buf_put_u8(out, 0);
-    buf_put_u8(out, (uint8_t)kind);
-    buf_put_u32(out, scope);
-    buf_put_slice(out, name);
-}
-
-typedef void (*name_fn)(struct catalog *c, struct slice name_key, struct slice meta_key);
 
 static void name_add(struct catalog *c, struct slice name, struct slice meta_key)
 {
@@ -235,7 +184,7 @@ static void each_term(struct terms *t, const void *desc)
     }
 }
 
-static void each_name(struct catalog *c, struct omap_entry *e, name_fn fn)
+void catalog_each_name(struct catalog *c, struct omap_entry *e, name_fn fn)
 {
     struct buf name = {0};
     struct slice key = omap_entry_key(e);
@@ -297,7 +246,7 @@ static void drop_key(struct catalog *c, struct slice key)
     }
     c->retired = mem_realloc(c->retired, (c->retired_count + 1) * sizeof(struct omap_entry *));
     c->retired[c->retired_count++] = omap_entry_ref(e);
-    each_name(c, e, name_remove);
+    catalog_each_name(c, e, name_remove);
     c->routines_stamp ^= stamp_of(e);
     omap_delete(&c->map, key);
 }
@@ -311,7 +260,7 @@ static void retired_release(struct catalog *c)
     c->retired = NULL;
 }
 
-static void note_newest_index(struct catalog *c, const struct omap_entry *e)
+void catalog_note_indexes(struct catalog *c, const struct omap_entry *e)
 {
     const Sherd__V1__TableDesc *t =
         meta_key_has(omap_entry_key(e), META_PREFIX_TABLE) ? e->object : NULL;
@@ -321,11 +270,11 @@ static void note_newest_index(struct catalog *c, const struct omap_entry *e)
     }
 }
 
-static void put_entry_take(struct catalog *c, struct omap_entry *e)
+void catalog_put_take(struct catalog *c, struct omap_entry *e)
 {
     drop_key(c, omap_entry_key(e));
-    each_name(c, e, name_add);
-    note_newest_index(c, e);
+    catalog_each_name(c, e, name_add);
+    catalog_note_indexes(c, e);
     c->routines_stamp ^= stamp_of(e);
     omap_put_take(&c->map, e);
 }
@@ -352,18 +301,6 @@ struct catalog *catalog_ref(struct catalog *c)
 {
     c->refs++;
     return c;
-}
-
-static void drop_working_copy(struct catalog *c)
-{
-    catalog_unref(c->working);
-    c->working = NULL;
-}
-
-static void drop_deferred(struct catalog *c)
-{
-    deferred_unref(c->deferred);
-    c->deferred = NULL;
 }
 
 void catalog_unref(struct catalog *c)
@@ -526,7 +463,7 @@ static bool rebuild_put(void *ctx, struct omap_entry *dirty)
              (unsigned long long)now->mod_revision);
         return true;
     }
-    put_entry_take(r->next, e);
+    catalog_put_take(r->next, e);
     return !status_consume(turn_share(r->fiber));
 }
 
@@ -640,93 +577,11 @@ struct catalog_cache *catalog_cache_load(struct fiber *f, struct meta_client *c)
     return cc;
 }
 
-/* ---- loading deferred descriptors, which changes no result of a lookup ---- */
-
-enum { NAME_OFFSET = 6 }; /* in a name_key() */
-
-static bool is_deferrable(struct slice key)
-{
-    return meta_key_has(key, META_PREFIX_TABLE) || meta_key_has(key, META_PREFIX_SEQ);
-}
-
-/* Internal names begin with punctuation, and only those have to be told from the others. */
-static uint64_t initial_bit(uint8_t initial)
-{
-    return UINT64_C(1) << (initial >= '0' ? 0 : initial);
-}
-
-static bool is_loaded(const struct catalog *c, uint32_t item)
-{
-    SCOPED_BUF(mark);
-    name_key(&mark, NAME_LOADED, item, slice_str(""));
-    return omap_get(&c->map, buf_slice(&mark)) != NULL;
-}
-
-static void load_item(const struct catalog *snapshot, uint32_t item)
-{
-    struct catalog *c = (struct catalog *)(uintptr_t)snapshot;
-    if (!is_loaded(c, item)) {
-        SCOPED_BUF(mark);
-        name_key(&mark, NAME_LOADED, item, slice_str(""));
-        omap_put(&c->map, buf_slice(&mark), slice_str(""), 0);
-        put_entry_take(c, deferred_decode(c->deferred, item));
-    }
-}
-
-static void load_matching(const struct catalog *c, struct slice lookup_key)
-{
-    SCOPED_BUF(items);
-    deferred_find(c->deferred, lookup_key, &items);
-    for (size_t at = 0; at < items.len; at += sizeof(uint32_t)) {
-        load_item(c, get_u32(items.data + at));
-    }
-}
-
-static struct omap_entry *entry_at(const struct catalog *c, struct slice key)
-{
-    if (c->deferred != NULL) {
-        load_matching(c, key);
-    }
-    return omap_get(&c->map, key);
-}
-
-/* Whether the index may lack deferred descriptors that have a key with this prefix. It has only whole
- * keys, and search terms up to the 0x00 behind the name. */
-static bool needs_all(const struct catalog *c, struct slice prefix)
-{
-    if (prefix.data[0] != 0) {
-        return is_deferrable(prefix);
-    }
-    return prefix.len == NAME_OFFSET ||
-           (prefix.data[prefix.len - 1] != 0 &&
-            (c->deferred_initials & initial_bit(prefix.data[NAME_OFFSET])) != 0);
-}
-
-static void scan(const struct catalog *c, struct slice prefix,
-                 bool (*fn)(void *ctx, struct omap_entry *e), void *ctx)
-{
-    if (c->deferred == NULL) {
-        omap_scan_prefix(&c->map, prefix, fn, ctx);
-        return;
-    }
-    if (needs_all(c, prefix)) {
-        for (uint32_t item = 0; item < deferred_count(c->deferred); item++) {
-            load_item(c, item);
-        }
-    } else {
-        load_matching(c, prefix);
-    }
-    struct omap stable; /* fn may load more. */
-    omap_copy(&stable, &c->map);
-    omap_scan_prefix(&stable, prefix, fn, ctx);
-    omap_deinit(&stable);
-}
-
 /* ---- lookups ---- */
 
 static const void *by_key(const struct catalog *c, struct slice key)
 {
-    struct omap_entry *e = entry_at(c, key);
+    struct omap_entry *e = catalog_entry(c, key);
     return e == NULL ? NULL : e->object;
 }
 
@@ -745,7 +600,7 @@ static const void *by_name(const struct catalog *c, enum name_kind kind, uint32_
 {
     struct buf key = {0};
     name_key(&key, kind, scope, name);
-    const struct omap_entry *e = entry_at(c, buf_slice(&key));
+    const struct omap_entry *e = catalog_entry(c, buf_slice(&key));
     buf_deinit(&key);
     return e == NULL ? NULL : by_key(c, omap_entry_value(e));
 }
@@ -857,7 +712,7 @@ const Sherd__V1__RoleDesc *catalog_role_by_id(const struct catalog *c, uint32_t 
 
 uint64_t catalog_mod_revision(const struct catalog *c, struct slice meta_key)
 {
-    const struct omap_entry *e = entry_at(c, meta_key);
+    const struct omap_entry *e = catalog_entry(c, meta_key);
     return e == NULL ? 0 : e->mod_revision;
 }
 
@@ -913,7 +768,7 @@ static void search(struct search s, enum name_kind kind, uint32_t oid, struct sl
     if (!is_prefix) {
         buf_put_u8(&prefix, 0);
     }
-    scan(s.c, buf_slice(&prefix), search_hit, &s);
+    catalog_scan(s.c, buf_slice(&prefix), search_hit, &s);
     buf_deinit(&prefix);
 }
 
@@ -1055,7 +910,7 @@ const Sherd__V1__ExtensionMember *catalog_next_member(const struct catalog *c, u
                              void *ctx)                                                            \
     {                                                                                              \
         struct each_##name each = {fn, ctx};                                                       \
-        scan(c, slice_str(prefix), each_##name##_call, &each);                                     \
+        catalog_scan(c, slice_str(prefix), each_##name##_call, &each);                             \
     }
 
 CATALOG_EACH(database, META_PREFIX_DB, Sherd__V1__DatabaseDesc)
@@ -1081,7 +936,7 @@ void catalog_each_table_in(const struct catalog *c, uint32_t schema_id,
 {
     struct buf prefix = {0};
     name_key(&prefix, NAME_TABLE, schema_id, slice_str(""));
-    scan(c, buf_slice(&prefix), table_by_name, &(struct schema_walk){c, {fn, ctx}});
+    catalog_scan(c, buf_slice(&prefix), table_by_name, &(struct schema_walk){c, {fn, ctx}});
     buf_deinit(&prefix);
 }
 
@@ -1099,7 +954,7 @@ bool catalog_has_names_in(const struct catalog *c, uint32_t schema_id)
     bool found = false;
     for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++) {
         name_key(&prefix, kinds[i], schema_id, slice_str(""));
-        scan(c, buf_slice(&prefix), note_found, &found);
+        catalog_scan(c, buf_slice(&prefix), note_found, &found);
     }
     buf_deinit(&prefix);
     return found;
@@ -1137,7 +992,7 @@ void catalog_each_routine_named(const struct catalog *c, uint32_t database_id, c
     struct routine_search s = {c, {fn, ctx}};
     name_key(&prefix, NAME_ROUTINE, database_id, slice_str(name));
     buf_put_u8(&prefix, 0);
-    scan(c, buf_slice(&prefix), routine_hit, &s);
+    catalog_scan(c, buf_slice(&prefix), routine_hit, &s);
     buf_deinit(&prefix);
 }
 
@@ -1165,7 +1020,7 @@ void catalog_each_comment_of(const struct catalog *c, uint32_t class_id, uint32_
     struct each_comment each = {fn, ctx};
     meta_key(&prefix, META_PREFIX_COMMENT, class_id, 4);
     buf_put_u32(&prefix, object_id);
-    scan(c, buf_slice(&prefix), each_comment_call, &each);
+    catalog_scan(c, buf_slice(&prefix), each_comment_call, &each);
     buf_deinit(&prefix);
 }
 
@@ -1189,7 +1044,7 @@ void catalog_each_access_of(const struct catalog *c, uint32_t kind, uint32_t obj
     struct each_access each = {fn, ctx};
     meta_key(&prefix, META_PREFIX_ACCESS, kind, 4);
     buf_put_u32(&prefix, object);
-    scan(c, buf_slice(&prefix), each_access_call, &each);
+    catalog_scan(c, buf_slice(&prefix), each_access_call, &each);
     buf_deinit(&prefix);
 }
 
@@ -1212,118 +1067,7 @@ void catalog_overlay_put(struct catalog *c, struct slice key, struct slice value
     struct omap_entry *e = descriptor_decode(key, value, catalog_mod_revision(c, key));
     ASSERT(e != NULL); /* our own process has packed it */
     drop_working_copy(c);
-    put_entry_take(c, e);
-}
-
-static void name_defer(struct catalog *c, struct slice name, struct slice meta_key)
-{
-    enum name_kind kind = name.data[1];
-    if (kind != NAME_TABLE && kind != NAME_SEQUENCE && kind != NAME_INDEX) {
-        name.len -= meta_key.len; /* It is a search term. */
-        c->deferred_initials |= initial_bit(name.data[NAME_OFFSET]);
-    }
-    deferred_index(c->deferred, name);
-}
-
-struct status *catalog_overlay_defer(struct fiber *f, struct catalog *c,
-                                     const Sherd__V1__MetaPut *put)
-{
-    struct slice key = pb_slice(put->key), value = pb_slice(put->value);
-    if (!is_deferrable(key)) {
-        catalog_overlay_put(c, key, value);
-        return turn_share(f);
-    }
-    struct omap_entry *e = descriptor_decode(key, value, catalog_mod_revision(c, key));
-    ASSERT(e != NULL);
-    catalog_overlay_delete(c, key);
-    c->deferred = c->deferred != NULL ? c->deferred : deferred_create();
-    ASSERT(!deferred_is_shared(c->deferred));
-    deferred_add(c->deferred, key, value, e->mod_revision);
-    each_name(c, e, name_defer);
-    note_newest_index(c, e);
-    omap_entry_unref(e);
-    TRY(account_check(account_current(), 0));
-    return turn_share(f);
-}
-
-static void release_entry(void *entry)
-{
-    omap_entry_unref(entry);
-}
-
-/* NULL if the item has been loaded, since it may then have been replaced or deleted. */
-static struct omap_entry *decode_briefly(const struct catalog *c, uint32_t item, struct arena *a)
-{
-    struct omap_entry *e = is_loaded(c, item) ? NULL : deferred_decode(c->deferred, item);
-    arena_on_free(a, release_entry, e);
-    return e;
-}
-
-const Sherd__V1__TableDesc *catalog_table_briefly(const struct catalog *c, uint32_t id,
-                                                  struct arena *a)
-{
-    SCOPED_BUF(items);
-    struct slice key = meta_key_in(a, META_PREFIX_TABLE, id, 4);
-    struct omap_entry *e = omap_get(&c->map, key);
-    if (e != NULL || c->deferred == NULL) {
-        return e != NULL ? e->object : NULL;
-    }
-    deferred_find(c->deferred, key, &items);
-    for (size_t at = 0; at < items.len; at += sizeof(uint32_t)) {
-        e = decode_briefly(c, get_u32(items.data + at), a);
-        if (e != NULL && slice_eq(omap_entry_key(e), key)) {
-            return e->object;
-        }
-    }
-    return NULL;
-}
-
-static void release_catalog(void *c)
-{
-    catalog_unref(c);
-}
-
-struct catalog *catalog_working_copy(struct catalog *c, struct arena *a)
-{
-    enum { LOADED_KEYS_MAX = 2048 };
-    /* The limit allows for what a single table needs. Otherwise every partition would load its parent. */
-    if (c->working != NULL) {
-        size_t step = c->working->map.count - c->working_keys;
-        c->working_step = step > c->working_step ? step : c->working_step;
-        if (c->working->map.count > c->map.count + LOADED_KEYS_MAX + 2 * c->working_step) {
-            drop_working_copy(c);
-        }
-    }
-    c->working = c->working != NULL ? c->working : catalog_overlay(c);
-    c->working_keys = c->working->map.count;
-    arena_on_free(a, release_catalog, catalog_ref(c->working));
-    return c->working;
-}
-
-void catalog_each_briefly(const struct catalog *c, uint32_t database_id,
-                          bool (*fn)(void *ctx, struct slice key, const void *descriptor),
-                          void *ctx)
-{
-    SCOPED_BUF(members);
-    SCOPED_BUF(items);
-    struct catalog *copy = catalog_derive(c); /* fn may load more into c. */
-    name_key(&members, NAME_MEMBER, database_id, slice_make("", 1));
-    if (copy->deferred != NULL) {
-        deferred_find(copy->deferred, buf_slice(&members), &items);
-    }
-    bool goes_on = true;
-    for (size_t at = 0; goes_on && at < items.len; at += sizeof(uint32_t)) {
-        SCOPED_ARENA(a);
-        const struct omap_entry *e = decode_briefly(copy, get_u32(items.data + at), a);
-        if (e != NULL && get_u32(omap_entry_value(e).data) == database_id) {
-            goes_on = fn(ctx, omap_entry_key(e), e->object);
-        }
-    }
-    drop_deferred(copy);
-    if (goes_on) {
-        catalog_each_in_database(copy, database_id, fn, ctx);
-    }
-    catalog_unref(copy);
+    catalog_put_take(c, e);
 }
 
 /* No name or search term depends on these two fields. */
@@ -1332,7 +1076,7 @@ void catalog_overlay_lock(struct catalog *c, uint32_t table_id, uint64_t version
     SCOPED_BUF(key);
     ASSERT(catalog_is_overlay(c->revision));
     meta_key(&key, META_PREFIX_TABLE, table_id, 4);
-    struct omap_entry *old = entry_at(c, buf_slice(&key));
+    struct omap_entry *old = catalog_entry(c, buf_slice(&key));
     ASSERT(old != NULL);
     drop_working_copy(c);
     omap_put_take(&c->map, descriptor_with_lock(old, version, 0));
@@ -1347,7 +1091,7 @@ void catalog_overlay_delete(struct catalog *c, struct slice key)
 {
     ASSERT(catalog_is_overlay(c->revision));
     drop_working_copy(c);
-    if (entry_at(c, key) != NULL) {
+    if (catalog_entry(c, key) != NULL) {
         drop_key(c, key);
     }
 }
@@ -1377,8 +1121,8 @@ static bool rebase_key(void *ctx, struct omap_entry *changed)
     if (!r->puts) {
         drop_key(r->overlay, key);
     } else if (e != NULL) {
-        each_name(r->overlay, e, name_check);
-        put_entry_take(r->overlay, omap_entry_ref(e));
+        catalog_each_name(r->overlay, e, name_check);
+        catalog_put_take(r->overlay, omap_entry_ref(e));
     }
     return true;
 }

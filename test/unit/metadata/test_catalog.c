@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/scoped.h"
+#include "metadata/key_kinds.h"
 #include "metadata/large_catalog.h"
 #include "metadata/schema_tables.h"
 
