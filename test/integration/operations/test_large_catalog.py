@@ -33,7 +33,7 @@ NOISE_MB = 20
 STEP_KB = {"backup": 1, "verify": 2, "restore": 2, "standby": 1, "its primary": 1, "branch": 3, "its branch": 1,
            "trial": 3, "drop": 2, "its drop": 2}
 # The bytes that it may be charged for each table. A step that adds tables frees them before the catalog grows.
-STEP_CHARGED = {"backup": 600, "verify": 1800, "trial": 2600, "restore": 2600, "standby": 1900, "branch": 7500, "drop": 550}
+STEP_CHARGED = {"backup": 600, "verify": 1800, "trial": 2600, "restore": 2600, "standby": 400, "branch": 4800, "drop": 550}
 FUNCTION_CHARGED = 1000  # in addition, with --functions
 ADDING_STEPS = {"restore", "standby", "branch", "its branch"}
 SMALL_STORES = {"storage.cache_mb": 8, "storage.write_buffer_mb": 8}  # By default they grow with the machine.
@@ -99,7 +99,7 @@ def expect_slopes(small, args):
     slopes = {name: (charged[name] - small[name]) // added_tables for name in STEP_CHARGED if small[name] is not None}
     print("bytes charged for each table:", slopes, flush=True)
     for name, slope in slopes.items():
-        bound = STEP_CHARGED[name] + args.functions * FUNCTION_CHARGED + args.padding // 20
+        bound = STEP_CHARGED[name] + args.functions * FUNCTION_CHARGED + args.padding // 10
         expect(charged[name] > 0 and slope <= bound, f"{name} is charged {slope} bytes for each table")
 
 
