@@ -3,6 +3,7 @@
 #   geos.sh [--compile]
 # It is Debian 13's version, but Debian's build does not run on Debian 12, so this takes conda-forge's build of the same
 # source. If that is not available, --compile compiles the source, and otherwise the build has only the older GEOS.
+# conda-forge's build does not initialize std::cerr on Debian 12. In the server, the other C++ libraries do that.
 set -euo pipefail
 top=$(realpath "$(dirname "$0")/../..")
 home=$top/build/geos
