@@ -121,7 +121,7 @@ def large_transaction():
                                "feed", "--start", "--no-loop", "-F", "0", "-f", "-", "-E", end], stdout=subprocess.PIPE) as consumer:
             while data := consumer.stdout.read(1 << 20):
                 lines, most_mb = lines + data.count(b"\n"), max(most_mb, megabytes(s, "RssAnon"))
-        expect((consumer.returncode, lines) == (0, rows + 2 * shifted + 1), f"exit code {consumer.returncode} after {lines} lines")
+        expect((consumer.returncode, lines) == (0, rows + shifted + 2), f"exit code {consumer.returncode} after {lines} lines")
         expect(most_mb < limit_mb, f"the server has {most_mb} MB while it sends")
         return (f"peak with mapped files {written_mb} MB while written and {megabytes(s, 'VmHWM')} MB while sent, "
                 f"{most_mb} MB without them; sent in {time.monotonic() - begin:.0f} s")
