@@ -2,6 +2,7 @@
 #include "comment_kinds.h"
 
 #include "access/access.h"
+#include "catalog/builtin_ids.h"
 #include "catalog/collation.h"
 #include "catalog/names.h"
 #include "catalog/opclass.h"
@@ -14,7 +15,6 @@
 #define KIND(name) PG_QUERY__OBJECT_TYPE__OBJECT_##name
 
 enum {
-    CLASS_PG_AM = 2601,
     CLASS_PG_OPCLASS_ROWS = 2616,
     CLASS_PG_OPFAMILY = 2753,
 };

@@ -8,6 +8,7 @@
 #include "alter_database.h"
 #include "ddl.h"
 
+#include "catalog/builtin_ids.h"
 #include "catalog/extensions/cron_members.h"
 #include "catalog/names.h"
 #include "ddl/access/access.h"
@@ -23,7 +24,6 @@
 
 #define MADE_KEY "setting/default-databases" /* there when they have been made */
 #define ROLE_KEY "setting/default-roles"
-#define ROLE_POSTGRES 12 /* below those of users' objects */
 #define MAKE_PATIENCE_MS 2000
 
 Sherd__V1__SchemaDesc *schema_put(struct ddl *d, uint32_t id, uint32_t database, const char *name,

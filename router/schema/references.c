@@ -4,10 +4,12 @@
 #include "api/paged_list.h"
 #include "base/turn.h"
 #include "catalog/acl.h"
+#include "catalog/builtin_ids.h"
 #include "catalog/comments.h"
 #include "catalog/fields.h"
 #include "catalog/names.h"
 #include "catalog/objects.h"
+#include "catalog/routine_names.h"
 #include "metadata/extensions.h"
 #include "metadata/id_conditions.h"
 #include "metadata/key_kinds.h"
@@ -78,10 +80,11 @@ static uint64_t column_id(uint32_t table, uint32_t attnum)
     return (uint64_t)attnum << COLUMN_SHIFT | table;
 }
 
-/* The ids below ROLE_FIRST are those of the default databases and their schemas. */
+/* The ids below ROLE_FIRST are those of the default databases and their schemas. They can be dropped, and so
+ * can the role postgres. */
 static void visit_id(struct id_visitor *v, uint64_t id, bool is_own)
 {
-    if ((uint32_t)id >= OID_FIRST_OF_USERS || (id != 0 && id < ROLE_FIRST)) {
+    if ((uint32_t)id >= OID_FIRST_OF_USERS || (id != 0 && id < ROLE_FIRST) || id == ROLE_POSTGRES) {
         v->fn(v, id, is_own);
     }
 }
@@ -92,28 +95,53 @@ static struct status *visit_field(void *ctx, uint32_t *id, bool is_own)
     return NULL;
 }
 
+static void visit_table_parts(struct id_visitor *v, const Sherd__V1__TableDesc *t)
+{
+    for (size_t i = 0; v->defines_columns && i < t->n_columns; i++) {
+        if (column_is_visible(t, t->columns[i])) {
+            visit_id(v, column_id(t->id, t->columns[i]->attnum), true);
+        }
+    }
+    for (size_t i = 0; i < t->n_statistics; i++) { /* fields_clear_weak() removes them. */
+        visit_id(v, t->statistics[i]->oid, true);
+    }
+}
+
+static void visit_type_fields(struct id_visitor *v, const Sherd__V1__TypeDesc *t)
+{
+    for (uint32_t i = 0; v->defines_columns && i < t->n_fields; i++) {
+        if (!t->fields[i]->dropped) {
+            visit_id(v, column_id(t->id, i + 1), true);
+        }
+    }
+}
+
+/* Languages and access methods are left out, because their oids overlap with the low ids of visit_id(). */
 static struct status *visit_descriptor(struct id_visitor *v, const struct key_info *kind,
                                        struct slice value)
 {
     SCOPED_ARENA(a);
     void *m = NULL;
     TRY(pb_unpack(kind->type, a, value, &m));
-    fields_clear_weak(m);
-    if (kind->kind == KEY_KIND_TABLE && v->defines_columns) {
-        const Sherd__V1__TableDesc *t = m;
-        for (size_t i = 0; i < t->n_columns; i++) {
-            if (column_is_visible(t, t->columns[i])) {
-                visit_id(v, column_id(t->id, t->columns[i]->attnum), true);
-            }
-        }
+    if (kind->kind == KEY_KIND_TABLE) {
+        visit_table_parts(v, m);
+    } else if (kind->kind == KEY_KIND_TYPE) {
+        visit_type_fields(v, m);
+    } else if (kind->kind == KEY_KIND_ROUTINE) {
+        ((Sherd__V1__RoutineDesc *)m)->language = 0;
     } else if (kind->kind == KEY_KIND_COMMENT) {
-        const Sherd__V1__CommentDesc *c = m;
+        Sherd__V1__CommentDesc *c = m;
+        if (c->class_id == CLASS_PG_LANGUAGE || c->class_id == CLASS_PG_AM) {
+            c->object_id = 0;
+        }
         visit_id(v, column_id(id_of_oid(c->object_id), c->sub_id), false);
     } else if (kind->kind == KEY_KIND_ACCESS) {
         Sherd__V1__AccessDesc *list = m;
         visit_id(v, list->kind == ACL_COLUMN ? column_id(list->object_id, list->sub_id) : 0, false);
         list->n_items = v->skips_grantees ? 0 : list->n_items;
+        list->object_id = list->kind == ACL_LANGUAGE ? 0 : list->object_id;
     }
+    fields_clear_weak(m);
     return ids_each_known(a, m, visit_field, v);
 }
 
@@ -324,7 +352,9 @@ static bool object_exists(struct reference_check *x, const struct id_facts *e)
     uint32_t id = (uint32_t)e->id;
     const Sherd__V1__TableDesc *t = catalog_table_by_id(c, id);
     if (id != e->id) {
-        bool has = false;
+        const Sherd__V1__TypeDesc *type = t == NULL ? catalog_type_by_id(c, id) : NULL;
+        size_t number = e->id >> COLUMN_SHIFT;
+        bool has = type != NULL && number <= type->n_fields && !type->fields[number - 1]->dropped;
         for (size_t i = 0; t != NULL && i < t->n_columns; i++) {
             has |= column_id(id, t->columns[i]->attnum) == e->id &&
                    column_is_visible(t, t->columns[i]);
@@ -339,6 +369,7 @@ static bool object_exists(struct reference_check *x, const struct id_facts *e)
     }
     struct key_finder k = {.visitor = {.x = x, .fn = match_definition, .wanted = id},
                            .fn = search_definition};
+    catalog_search_oid(c, id, offer_hit, &k);
     find_keys(&k, e);
     return k.visitor.is_found;
 }

@@ -177,6 +177,26 @@ def unrelated_changes_commit(server, admin):
     query(admin, "DROP ROLE r")
 
 
+def parts_of_objects(server, admin):
+    """The drop of a large enum makes the metadata leader forget the recent ids, as an election does."""
+    comments = "SELECT description FROM pg_description WHERE description LIKE 'on %' ORDER BY 1"
+    labels = ", ".join(f"'{n}'" for n in range(8200))  # REMEMBERED_MAX in metadata/recent_ids.c
+    query(admin, f"""CREATE TYPE pair AS (a int, b int); CREATE DOMAIN positive AS int CONSTRAINT k CHECK (VALUE > 0);
+                     CREATE TYPE large AS ENUM ({labels})""")
+    with contextlib.closing(server.connect()) as conn:
+        query(conn, """BEGIN; COMMENT ON COLUMN pair.a IS 'on field'; COMMENT ON CONSTRAINT k ON DOMAIN positive IS 'on check';
+                       CREATE TABLE n (a int, b int); CREATE STATISTICS n ON a, b FROM n; COMMENT ON STATISTICS n IS 'on statistics'""")
+        query(admin, "DROP TYPE large")
+        query(conn, "COMMIT")
+        query(conn, "BEGIN; ALTER TYPE pair DROP ATTRIBUTE b; DROP ROLE postgres")
+        query(admin, """COMMENT ON COLUMN pair.b IS 'on dropped field'; ALTER ROLE postgres SET work_mem = '5MB';
+                        COMMENT ON LANGUAGE internal IS 'on language'""")  # This language has the oid of that role.
+        query(conn, "COMMIT")
+    found = [text for text, in query(admin, comments)]
+    expect(found == ["on check", "on field", "on language", "on statistics"], f"the comments are {found}")
+    expect(not query(admin, "SELECT * FROM pg_db_role_setting"), "a setting has outlived its role")
+
+
 def old_orphans_do_not_block(server):
     """It plants the keys that a race could leave in release 0.10."""
     admin = server.connect()
@@ -230,6 +250,7 @@ def main():
             race(s, admin, *arguments)
         unrelated_changes_commit(s, admin)
         stored.await_none(lambda: catalog_keys(s) ^ before, "these keys differ")
+        parts_of_objects(s, admin)
         old_orphans_do_not_block(s)
 
 
