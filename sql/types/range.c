@@ -353,6 +353,7 @@ void spans_settle(struct spans *s)
 /* ---- text ---- */
 
 struct range_text {
+    int32_t typmod; /* of the bounds */
     struct arena *a;
     const struct type_io *io;
     struct spans s;
@@ -413,7 +414,7 @@ static struct status *parse_bound(struct range_text *t, struct bound *out)
 static struct status *read_value(const struct range_text *t, struct bound *b)
 {
     struct slice text = datum_slice(&b->v);
-    return b->is_open ? NULL : type_input(t->a, t->io, t->s.subtype, -1, text, &b->v);
+    return b->is_open ? NULL : type_input(t->a, t->io, t->s.subtype, t->typmod, text, &b->v);
 }
 
 static struct status *room(struct range_text *t)
@@ -498,9 +499,9 @@ static struct status *range_input(struct arena *a, const struct type_io *io,
                                   const struct type_info *t, int32_t typmod, struct slice s,
                                   struct datum *out)
 {
-    (void)typmod;
     TRY(utf8_check(s));
     struct range_text x = {.a = a,
+                           .typmod = typmod,
                            .io = io,
                            .whole = s,
                            .p = s.data,

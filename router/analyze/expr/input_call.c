@@ -136,7 +136,8 @@ struct status *input_function(const struct plan_env *env, const struct func_def 
     if (args[1].is_null) {
         return NULL;
     }
-    TRY(find_type(env, a, f, (type_oid)args[1].i, f->id == ARRAY_IN ? (int32_t)args[2].i : -1, &t));
+    bool has_typmod = f->id == ARRAY_IN || f->id == RANGE_IN || f->id == MULTIRANGE_IN;
+    TRY(find_type(env, a, f, (type_oid)args[1].i, has_typmod ? (int32_t)args[2].i : -1, &t));
     if (!args[0].is_null) {
         TRY(arena_reserve(a, (size_t)args[0].len * 32)); /* for arrays of the shortest elements */
         TRY(type_input(a, env->io, t.whole, t.named.typmod, datum_slice(&args[0]), out));

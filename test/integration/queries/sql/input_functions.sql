@@ -24,3 +24,4 @@ ALTER TYPE mood RENAME TO temper; TABLE shown
 SELECT pg_get_viewdef('shown')
 CREATE TYPE mood AS ENUM ('mad'); SELECT enum_in('mad', 'mood'::regtype)::text
 PREPARE typed(oid) AS SELECT array_in('{01}', $1, -1)::text; EXECUTE typed(23); EXECUTE typed(25)
+SELECT range_in('[1.234,2]', 'numrange'::regtype, 327686)::text, multirange_in('{[1.234,2]}', 'nummultirange'::regtype, 327686)::text
