@@ -107,6 +107,7 @@ def plans(a, _):
             ("SELECT half, count(n) FROM t, u WHERE t.k = u.t GROUP BY 1 ORDER BY 1", "Join.*Shard Group Key: t",
              (1, 1500), (None, 1470)),
             ("SELECT count(*) FROM t WHERE 0 = (SELECT count(*) FROM u WHERE u.t = t.k)", "^(?!.*SubPlan)", (3901,)),
+            ("SELECT k FROM t WHERE CASE WHEN k = 1 THEN k <= (SELECT count(*) FROM u) END", "Shard Filter: CASE", (1,)),
             ("SELECT (SELECT sum(1 / u.t) FROM u WHERE u.t = t.k) FROM t WHERE k < 3 ORDER BY k", "SubPlan", (30,), (0,)),
             ("SELECT count(*) FROM t, u WHERE t.k = u.t AND s < 'v10' AND n < 9 OR t.k = u.t AND s > 'v8' AND n > 2950",
              "Join Cond.*Index Cond: n < 9 OR n > 2950.*Shard Filter", (2,))):
