@@ -191,7 +191,9 @@ struct status *heirs_add_column(struct ddl *d, const Sherd__V1__TableDesc *t,
         const Sherd__V1__ColumnDesc *own = find_column(heir, column->name);
         if (own != NULL) { /* then those below it have it too */
             TRY(inherit_type_fits(heir, own, column));
-            TRY(inherit_generation_fits(d, heir, own, column));
+            if (!alter_is_column_pending(d, heir->id, own->ordinal)) {
+                TRY(inherit_generation_fits(d, heir, own, column));
+            }
             ddl_notice(d, "merging definition of column \"%s\" for child \"%s\"", own->name,
                        heir->name);
         } else {

@@ -86,8 +86,13 @@ struct status *alter_command(struct ddl *d, const Sherd__V1__TableDesc *t,
                              const PgQuery__AlterTableCmd *c) STATUS_MUST_CHECK;
 struct status *alter_add_column(struct ddl *d, const Sherd__V1__TableDesc *old,
                                 const PgQuery__AlterTableCmd *c) STATUS_MUST_CHECK;
-/* Columns that are added between these calls get their values at the end, together and row by row. */
-void alter_begin_columns(struct ddl *d);
+/* Columns that are added between these calls get their values at the end, together and row by row.
+ * awaits_types: changes of types will follow them before the end. */
+void alter_begin_columns(struct ddl *d, bool awaits_types);
+bool alter_awaits_types(const struct ddl *d);
+bool alter_is_column_pending(const struct ddl *d, uint32_t table_id, uint32_t ordinal);
+/* Hands the table's pending values to a caller that rewrites it. Returns their number. */
+int alter_take_values(struct ddl *d, uint32_t table_id, struct new_value *out);
 struct status *alter_end_columns(struct ddl *d, uint32_t table_id) STATUS_MUST_CHECK;
 /* Gives a partition or an heir the column that its parent has just got. */
 struct status *alter_repeat_column(struct ddl *d, const Sherd__V1__TableDesc *old,
@@ -103,6 +108,9 @@ struct status *alter_default(struct ddl *d, const Sherd__V1__TableDesc *old,
                              const PgQuery__AlterTableCmd *c) STATUS_MUST_CHECK;
 struct status *alter_not_null(struct ddl *d, const Sherd__V1__TableDesc *old,
                               const PgQuery__AlterTableCmd *c, bool on) STATUS_MUST_CHECK;
+/* Whether a USING clause may change or read what the default of a new column changes or reads. */
+bool alter_types_are_stateful(struct ddl *d, const Sherd__V1__TableDesc *t,
+                              const PgQuery__AlterTableCmd *const *cmds, size_t ncmds);
 /* All of a statement at once, in the partitions and heirs too. first: the catalog at its start. */
 struct status *alter_column_types(struct ddl *d, const Sherd__V1__TableDesc *t,
                                   const struct catalog *first,

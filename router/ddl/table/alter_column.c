@@ -81,16 +81,20 @@ struct column_task {
     uint32_t table_id; /* of the values; 0 once they are stored */
     struct new_value value;
     const PgQuery__Constraint *constraint;
+    char *generated_sql; /* of a column that stays plain and nullable until the types have changed */
+    bool not_null;
 };
 
 struct new_columns {
     struct column_task *first, **end;
+    bool awaits_types;
 };
 
-void alter_begin_columns(struct ddl *d)
+void alter_begin_columns(struct ddl *d, bool awaits_types)
 {
     d->new_columns = ARENA_NEW(d->a, struct new_columns);
     d->new_columns->end = &d->new_columns->first;
+    d->new_columns->awaits_types = awaits_types;
 }
 
 static void postpone(struct ddl *d, struct column_task task)
@@ -101,43 +105,46 @@ static void postpone(struct ddl *d, struct column_task task)
     d->new_columns->end = &kept->next;
 }
 
-/* Stores the values of this task, and of all later ones for the same table. */
-static struct status *fill_postponed(struct ddl *d, struct column_task *first)
+bool alter_awaits_types(const struct ddl *d)
 {
-    const Sherd__V1__TableDesc *old = table_now(d, first->table_id);
-    Sherd__V1__TableDesc *t = NULL;
-    struct new_value *values = ARENA_ARRAY(d->a, struct new_value, old->n_columns);
+    return d->new_columns != NULL && d->new_columns->awaits_types;
+}
+
+static struct column_task *first_task(const struct ddl *d)
+{
+    return d->new_columns != NULL ? d->new_columns->first : NULL;
+}
+
+bool alter_is_column_pending(const struct ddl *d, uint32_t table_id, uint32_t ordinal)
+{
+    const struct column_task *task = first_task(d);
+    while (task != NULL && (task->table_id != table_id || task->value.ordinal != ordinal)) {
+        task = task->next;
+    }
+    return task != NULL;
+}
+
+static int take_values(struct column_task *first, uint32_t table_id, struct new_value *out)
+{
     int n = 0;
     for (struct column_task *task = first; task != NULL; task = task->next) {
-        if (task->table_id == old->id) {
-            values[n++] = task->value;
+        if (task->table_id == table_id && task->generated_sql == NULL) {
+            out[n++] = task->value;
             task->table_id = 0;
         }
     }
-    TRY(copy_table(d, old, &t));
-    return fill_columns(d, old, t, values, n);
+    return n;
 }
 
-struct status *alter_end_columns(struct ddl *d, uint32_t table_id)
+int alter_take_values(struct ddl *d, uint32_t table_id, struct new_value *out)
 {
-    struct column_task *first = d->new_columns->first;
-    d->new_columns = NULL;
-    for (struct column_task *task = first; task != NULL; task = task->next) {
-        TRY(task->table_id != 0 ? fill_postponed(d, task) : NULL);
-    }
-    for (const struct column_task *task = first; task != NULL; task = task->next) {
-        if (task->constraint != NULL) {
-            TRY(inherit_add_constraint(d, table_now(d, table_id), task->constraint, false));
-        }
-    }
-    return NULL;
+    return take_values(first_task(d), table_id, out);
 }
 
-/* Puts t, which is `old` with one more column, and gives that its values. */
-static struct status *put_last_column(struct ddl *d, const Sherd__V1__TableDesc *old,
-                                      Sherd__V1__TableDesc *t)
+/* Puts t, which is `old` with this new column, and gives that its values. */
+static struct status *put_column(struct ddl *d, const Sherd__V1__TableDesc *old,
+                                 Sherd__V1__TableDesc *t, Sherd__V1__ColumnDesc *col)
 {
-    Sherd__V1__ColumnDesc *col = t->columns[t->n_columns - 1];
     struct expr *e = NULL;
     bool is_own = column_is_generated(col), is_null = true;
     const char *given = column_default_text(&d->x->env, col);
@@ -188,6 +195,60 @@ static struct status *put_last_column(struct ddl *d, const Sherd__V1__TableDesc 
         return plan_constant(d->f, d->x, checked, &(struct datum){0});
     }
     return any ? has_nulls(t, col->name) : NULL;
+}
+
+static struct status *put_last_column(struct ddl *d, const Sherd__V1__TableDesc *old,
+                                      Sherd__V1__TableDesc *t)
+{
+    Sherd__V1__ColumnDesc *col = t->columns[t->n_columns - 1];
+    if (!column_is_generated(col) || !alter_awaits_types(d)) {
+        return put_column(d, old, t, col);
+    }
+    postpone(d, (struct column_task){.table_id = t->id,
+                                     .value.ordinal = col->ordinal,
+                                     .generated_sql = arena_strdup(d->a, col->generated_sql),
+                                     .not_null = col->not_null});
+    col->generated_sql = arena_strdup(d->a, "");
+    col->not_null = false;
+    return commit_table(d, t);
+}
+
+/* Stores the values of this task, and those of later ones that can be computed with them. */
+static struct status *fill_postponed(struct ddl *d, struct column_task *task)
+{
+    const Sherd__V1__TableDesc *old = table_now(d, task->table_id);
+    Sherd__V1__TableDesc *t = NULL;
+    TRY(copy_table(d, old, &t));
+    if (task->generated_sql == NULL) {
+        struct new_value *values = ARENA_ARRAY(d->a, struct new_value, old->n_columns);
+        return fill_columns(d, old, t, values, take_values(task, old->id, values));
+    }
+    Sherd__V1__ColumnDesc *col = t->columns[task->value.ordinal];
+    bool *used = NULL;
+    TRY(expr_columns(d, t, task->generated_sql, &used));
+    for (size_t i = col->ordinal + 1; i < t->n_columns; i++) {
+        TRY(used[i] ? no_column(t, t->columns[i]->name) : NULL);
+    }
+    col->generated_sql = task->generated_sql;
+    col->not_null = task->not_null;
+    return put_column(d, old, t, col);
+}
+
+struct status *alter_end_columns(struct ddl *d, uint32_t table_id)
+{
+    struct column_task *first = d->new_columns->first;
+    d->new_columns = NULL;
+    for (struct column_task *task = first; task != NULL; task = task->next) {
+        TRY(task->table_id != 0 ? fill_postponed(d, task) : NULL);
+    }
+    for (const struct column_task *task = first; task != NULL; task = task->next) {
+        if (task->constraint != NULL) {
+            const Sherd__V1__TableDesc *t = table_now(d, table_id);
+            TRY(inherit_add_constraint(d, t, task->constraint, false));
+            TRY(partitions_follow(d, t, FOLLOW_CHANGE));
+        }
+    }
+    return NULL;
 }
 
 struct status *alter_repeat_column(struct ddl *d, const Sherd__V1__TableDesc *old,

@@ -543,7 +543,16 @@ static bool has_restored_key(const PgQuery__AlterTableStmt *s, const Sherd__V1__
     return is_same;
 }
 
-/* Command i of cmds, which end with NULL. Changes of types are made together, with the last one. */
+static size_t first_of_kind(const PgQuery__AlterTableCmd **cmds, size_t i)
+{
+    while (i > 0 && cmds[i - 1]->subtype == cmds[i]->subtype) {
+        i--;
+    }
+    return i;
+}
+
+/* Command i of cmds, which end with NULL. Changes of types are made together, with the last one. If the
+ * order of their calls can be observed, they wait for the last ADD COLUMN, and share its rewrite. */
 static struct status *table_command(struct ddl *d, const Sherd__V1__TableDesc *t,
                                     const struct catalog *first,
                                     const PgQuery__AlterTableCmd **cmds, size_t i, bool is_only)
@@ -561,12 +570,15 @@ static struct status *table_command(struct ddl *d, const Sherd__V1__TableDesc *t
         return alter_set_expression(d, t, c, is_only);
     }
     bool has_more = cmds[i + 1] != NULL && cmds[i + 1]->subtype == c->subtype;
-    if (c->subtype == PG_QUERY__ALTER_TABLE_TYPE__AT_AddColumn && has_more &&
-        (i == 0 || cmds[i - 1]->subtype != c->subtype)) {
-        alter_begin_columns(d);
+    if (c->subtype == PG_QUERY__ALTER_TABLE_TYPE__AT_AddColumn && has_more && d->new_columns == NULL) {
+        alter_begin_columns(d, false);
     }
     if (c->subtype != PG_QUERY__ALTER_TABLE_TYPE__AT_AlterColumnType) {
         TRY(partition_command(d, t, c, is_only));
+        if (alter_awaits_types(d) && !has_more) {
+            size_t end = first_of_kind(cmds, i), from = first_of_kind(cmds, end - 1);
+            TRY(alter_column_types(d, table_now(d, t->id), first, cmds + from, end - from));
+        }
         TRY(d->new_columns != NULL && !has_more ? alter_end_columns(d, t->id) : NULL);
         return triggers_switch(d, t->id, c, is_only);
     }
@@ -574,9 +586,12 @@ static struct status *table_command(struct ddl *d, const Sherd__V1__TableDesc *t
     if (has_more) {
         return NULL;
     }
-    size_t from = i;
-    while (from > 0 && cmds[from - 1]->subtype == c->subtype) {
-        from--;
+    size_t from = first_of_kind(cmds, i);
+    const Sherd__V1__TableDesc *found = catalog_table_by_id(first, t->id);
+    if (cmds[i + 1] != NULL && cmds[i + 1]->subtype == PG_QUERY__ALTER_TABLE_TYPE__AT_AddColumn &&
+        found != NULL && alter_types_are_stateful(d, found, cmds + from, i + 1 - from)) {
+        alter_begin_columns(d, true);
+        return NULL;
     }
     return alter_column_types(d, t, first, cmds + from, i + 1 - from);
 }

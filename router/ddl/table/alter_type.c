@@ -18,6 +18,7 @@
 #include "ddl/index/index_method.h"
 #include "ddl/partition/inherit.h"
 #include "ddl/partition/partition.h"
+#include "plan/effects.h"
 #include "retype_dependents.h"
 #include "router_internal.h"
 
@@ -156,7 +157,7 @@ static struct status *retype_column(struct ddl *d, struct retyping *r,
     Sherd__V1__ColumnDesc *col = find_column(r->t, c->name);
     PgQuery__ColumnDef *def = c->def->column_def;
     struct expr *value;
-    if (was == NULL) {
+    if (was == NULL || was->ordinal >= r->first->n_columns) {
         return no_column(r->old, c->name);
     }
     if (!is_same_type(was, col)) {
@@ -195,7 +196,7 @@ static struct status *retype_table(struct ddl *d, struct retyping *r,
                                    const PgQuery__AlterTableCmd *const *cmds, size_t n,
                                    bool *io_written)
 {
-    r->values = ARENA_ARRAY(d->a, struct new_value, n);
+    r->values = ARENA_ARRAY(d->a, struct new_value, n + r->old->n_columns);
     TRY(copy_table(d, r->old, &r->t));
     for (size_t i = 0; i < n; i++) {
         TRY(retype_column(d, r, cmds[i]));
@@ -218,8 +219,35 @@ static struct status *retype_table(struct ddl *d, struct retyping *r,
             "Add a column, copy the values by UPDATE, and drop the old one.");
     }
     *io_written = true;
-    TRY(ddl_events_rewrite(d, r->old->id, REWRITE_COLUMN));
-    return rewrite_table(d, r->old, r->t, r->values, r->nvalues);
+    int added = alter_take_values(d, r->old->id, r->values + r->nvalues);
+    TRY(ddl_events_rewrite(d, r->old->id, REWRITE_COLUMN | (added > 0 ? REWRITE_DEFAULT : 0)));
+    return rewrite_table(d, r->old, r->t, r->values, r->nvalues + added);
+}
+
+static bool has_type(const struct expr *e, type_oid type)
+{
+    bool has = e->type == type;
+    for (int i = 0; i < e->nargs && !has; i++) {
+        has = has_type(e->args[i], type);
+    }
+    return has;
+}
+
+bool alter_types_are_stateful(struct ddl *d, const Sherd__V1__TableDesc *t,
+                              const PgQuery__AlterTableCmd *const *cmds, size_t ncmds)
+{
+    bool are = false, has_row = false;
+    for (size_t i = 0; i < ncmds; i++) { /* An error is reported when the type is changed. */
+        PgQuery__Node *using = cmds[i]->def->column_def->raw_default;
+        struct expr *e = NULL;
+        if (using != NULL &&
+            !status_consume(analyze_table_node(d->f, &d->x->env, t, using, "transform expression", d->a, &e))) {
+            are |= expr_is_stateful(e);
+            has_row |= has_type(e, type_user(USER_ROW, t->id));
+        }
+    }
+    /* The row type must not grow before USING has read a whole row. PostgreSQL refuses such a statement. */
+    return are && !has_row;
 }
 
 /* Constraints are judged last: a partitioned table cannot be read while its partitions differ. */

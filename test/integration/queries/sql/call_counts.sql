@@ -60,5 +60,15 @@ CREATE TABLE parted (n int) PARTITION BY LIST (n); CREATE TABLE parted1 PARTITIO
 ALTER TABLE parted ADD p bigint DEFAULT nextval('calls'), ADD q bigint DEFAULT currval('calls'), ADD IF NOT EXISTS n int; SELECT p, q FROM parted
 CREATE TABLE keyless (n int); CREATE TABLE heir () INHERITS (keyless); INSERT INTO keyless VALUES (1), (1); INSERT INTO heir VALUES (2), (2)
 ALTER TABLE keyless ADD id serial PRIMARY KEY, ADD twin bigint DEFAULT lastval(); TABLE keyless
+-- The constraints of such columns reach the partitions.
+ALTER TABLE parted ADD c int CHECK (c > 0), ADD f int REFERENCES heads
+INSERT INTO parted (n, c) VALUES (1, 0)
+INSERT INTO parted (n, f) VALUES (2, -1)
+ALTER TABLE parted ADD u int UNIQUE, ADD v int
+-- Changes of types are computed with them.
+ALTER TABLE lines ALTER head TYPE text USING nextval('calls'), ADD h text NOT NULL GENERATED ALWAYS AS (upper(head)) STORED, ADD w bigint NOT NULL DEFAULT currval('calls'); TABLE lines
+ALTER TABLE parted ADD w bigint DEFAULT nextval('calls'), ALTER p TYPE int USING currval('calls'); SELECT p, w FROM parted
+CREATE TABLE both_ways () INHERITS (keyless, heir); ALTER TABLE keyless ALTER n TYPE bigint USING nextval('calls'), ADD g bigint GENERATED ALWAYS AS (-n) STORED, ADD w bigint DEFAULT lastval(); TABLE keyless
+ALTER TABLE lines ADD z int, ALTER z TYPE bigint USING nextval('calls')
 -- Equal calls stay equal when a plan is shared between literals.
 INSERT INTO drawn VALUES (unnest(ARRAY[2, nextval('calls')]) + 0, unnest(ARRAY[2, nextval('calls')])) RETURNING *
