@@ -8,6 +8,7 @@
 #include "ddl/type/type.h"
 #include "rename_schema.h"
 #include "router_internal.h"
+#include "schema/database_lock.h"
 
 #include "base/check.h"
 
@@ -115,6 +116,7 @@ struct status *ddl_create_schema(struct ddl *d, const PgQuery__CreateSchemaStmt 
         return status_sql(ALREADY_EXISTS, "42P06", "schema \"%s\" already exists", name);
     }
     uint32_t id;
+    TRY(database_lock_await(d->f, d->schema, db));
     TRY(ddl_allocate(d, 1, &id));
     schema_put(d, id, db, name, owner);
     TRY(ddl_apply(d));

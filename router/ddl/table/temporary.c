@@ -9,6 +9,7 @@
 #include "catalog/site.h"
 #include "ddl/ddl.h"
 #include "router_internal.h"
+#include "schema/database_lock.h"
 
 #include "base/log.h"
 #include "base/mem.h"
@@ -26,6 +27,7 @@ struct status *temporary_schema(struct ddl *d, uint32_t *out)
         return NULL;
     }
     uint32_t id;
+    TRY(database_lock_await(d->f, d->schema, env->database_id));
     TRY(ddl_allocate(d, 1, &id));
     Sherd__V1__SchemaDesc *s =
         schema_put(d, id, env->database_id, arena_printf(d->a, "pg_temp_%u", id),

@@ -97,9 +97,13 @@ def drop_small(server):
     expect(isinstance(dropping.exception(), psycopg2.errors.ObjectInUse), f"the drop has ended with {dropping.exception()}")
     query(conn, "DROP DATABASE small")
     creating = server.connect("renamed")
+    query(creating, "BEGIN; SELECT FROM t")
     with waiting_drop(server, "renamed") as dropping:
-        query(creating, "CREATE SCHEMA s; CREATE TABLE s.t (id serial)")
+        query(creating, "CREATE SCHEMA s; CREATE TABLE s.t (id serial); COMMIT")
         query(creating, "INSERT INTO s.t DEFAULT VALUES")
+        query(creating, "SET lock_timeout = 50")
+        for statement in "CREATE SCHEMA starving", "CREATE TEMP TABLE starving ()":  # Transactions without locks wait for the drop.
+            expect_error(creating, statement, "55P03")
     dropping.result()
     for statement in "CREATE SCHEMA late", "CREATE EXTENSION pg_cron", "ALTER DEFAULT PRIVILEGES GRANT SELECT ON TABLES TO PUBLIC":
         expect_error(creating, statement, "3D000")
