@@ -403,6 +403,11 @@ struct status *audit_verify(char *const *paths, size_t count, struct buf *out_re
         if (next != NULL && !c->is_closed) {
             buf_printf(&report, "%s: another program has rotated this file; no line is missing\n",
                        c->path);
+        } else if (!c->is_closed && c->head.seq == 0) {
+            buf_printf(&report,
+                       "%s: WARNING: later lines may have been cut off. To check that, name the "
+                       "file audit.log, and put the node's audit.head beside it\n",
+                       c->path);
         }
     }
     if (st == NULL) {
