@@ -684,7 +684,7 @@ static struct status *type_of_picture(struct slice picture, struct pictured *out
             has_time |= step.pattern <= P_P_M_LOWER && step.pattern != P_FX;
             has_date |= !is_of_time(step.pattern);
         } else if (!pic.in_quotes && strchr("-./,':; ", step.text.data[0]) == NULL) {
-            return status_sql(INVALID, "22007", "invalid datetime format separator: \"%.*s\"",
+            return status_sql(UNSUPPORTED, "22007", "invalid datetime format separator: \"%.*s\"",
                               (int)step.text.len, (const char *)step.text.data);
         }
     }

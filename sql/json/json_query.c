@@ -278,7 +278,7 @@ static struct status *evaluate(const struct query *q, const struct datum *args,
         st = path_find(q->ctx, q->scratch, datum_slice(&args[JSON_ARG_DOCUMENT]),
                        datum_slice(&args[JSON_ARG_PATH]), &variables, &found);
         if (st != NULL) {
-            return is_class(st, "22") ? on_error(q, st, out_outcome) : st;
+            return path_is_data_error(st) ? on_error(q, st, out_outcome) : st;
         }
         if (found.n == 0 && !has(q, JSON_AS_EXISTS)) {
             *out_outcome = JSON_EMPTY;
@@ -378,7 +378,7 @@ FUNC(fn_sql_json_table)
         struct datum *own = row.v + 2 * (size_t)k;
         struct status *st = path_find(ctx, scratch, datum_slice(&args[0]), datum_slice(&paths[k]),
                                       &variables, &found);
-        if (st != NULL && (!is_class(st, "22") || (args[3].i & JSON_ERROR_ON_ERROR) != 0)) {
+        if (st != NULL && (!path_is_data_error(st) || (args[3].i & JSON_ERROR_ON_ERROR) != 0)) {
             return st;
         }
         found.n = status_consume(st) ? 0 : found.n;

@@ -159,6 +159,10 @@ struct path_variables {
     const struct path_item *values;
 };
 
+/* Whether filters, `silent` and ON ERROR suppress the error. A method's invalid argument has the
+ * class 22 too, but the code STATUS_UNSUPPORTED, because it fails for every document. */
+bool path_is_data_error(const struct status *st);
+
 /* Appends the items of a path, given as text, to *io. They live in `a` or in the arguments. */
 struct status *path_find(struct eval_ctx *ctx, struct arena *a, struct slice document,
                          struct slice path, const struct path_variables *variables,

@@ -57,8 +57,10 @@ static struct status *to_decimal(struct arena *a, const struct path *p, struct s
                           "NaN or Infinity is not allowed for jsonpath item method .%s()",
                           path_spelling(p->kind));
     }
-    if (p->nmods > 0) {
-        TRY(type_typmod(TYPE_NUMERIC, p->mods, p->nmods, &typmod));
+    struct status *st = p->nmods > 0 ? type_typmod(TYPE_NUMERIC, p->mods, p->nmods, &typmod) : NULL;
+    if (st != NULL) {
+        st->code = STATUS_UNSUPPORTED; /* See path_is_data_error(). */
+        return st;
     }
     return invalid_for(numeric_apply_typmod(a, &number, typmod, out), p, text, "numeric");
 }

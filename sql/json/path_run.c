@@ -59,15 +59,15 @@ static struct status *append(struct run *r, struct path_items *l, struct path_it
     return NULL;
 }
 
-static bool is_of_data(const struct status *st)
+bool path_is_data_error(const struct status *st)
 {
-    return st != NULL && strncmp(st->sqlstate, "22", 2) == 0;
+    return st != NULL && strncmp(st->sqlstate, "22", 2) == 0 && st->code != STATUS_UNSUPPORTED;
 }
 
 /* Returns the error unless it is one of the data, which sets *out_failed. */
 static struct status *tolerate(struct status *st, bool *out_failed)
 {
-    if (!is_of_data(st)) {
+    if (!path_is_data_error(st)) {
         return st;
     }
     *out_failed = status_consume(st);
@@ -494,7 +494,7 @@ static struct status *call(struct eval_ctx *ctx, const struct datum *args, int n
     o.found.wants_one = answer == answer_exists;
     struct status *st =
         path_find(ctx, a, datum_slice(args), datum_slice(&args[1]), &variables, &o.found);
-    if (o.is_silent && is_of_data(st)) {
+    if (o.is_silent && path_is_data_error(st)) {
         o.failed = status_consume(st);
         st = NULL;
     }

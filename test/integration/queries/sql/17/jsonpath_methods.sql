@@ -2,6 +2,11 @@
 CREATE TABLE v (j jsonb)
 INSERT INTO v VALUES ('null'), ('true'), ('0'), ('1.5'), ('-12'), ('3000000000'), ('1e30'), ('"12"'), ('" 12 "'), ('"1.23"'), ('"1e3"'), ('"yes"'), ('"off"'), ('" t"'), ('"NaN"'), ('"x"'), ('[1, "2"]'), ('{}')
 CREATE FUNCTION try(j jsonb, p jsonpath) RETURNS text LANGUAGE plpgsql AS $$ BEGIN RETURN jsonb_path_query_array(j, p); EXCEPTION WHEN OTHERS THEN RETURN SQLSTATE || ' ' || SQLERRM; END $$
+SELECT try('1', '$ ? (@.decimal(0) > 0)'), try('1', '$ ? (@.decimal(5, 2000) > 0)'), try('100', '$ ? (@.decimal(1) > 0)')
+SELECT try('"2024_01"', '$ ? (exists(@.datetime("YYYY_MM")))'), try('"x"', '$ ? (exists(@.datetime("YYYY-MM")))')
+SELECT count(*) FROM v WHERE j @? '$.datetime("YYYY_MM")'
+SELECT JSON_VALUE('1', '$.decimal(0)')
+SELECT * FROM JSON_TABLE('1', '$.decimal(0)' COLUMNS (n int PATH '$'))
 SELECT j, try(j, '$.bigint()') FROM v
 SELECT j, try(j, '$.integer()') FROM v
 SELECT j, try(j, '$.boolean()') FROM v
