@@ -133,9 +133,16 @@ static void compare_keys(const Sherd__V1__MetaStatusReply *r, Sherd__V1__NodeHea
                 describe_value(&all, i, &values);
             }
         }
-        diagnosis_add(&l, CONDITION_KEYS_DIFFER, "nodes disagree on %s: %.*s", name,
-                      (int)values.len, (const char *)values.data)
-            ->subject = name;
+        Sherd__V1__Finding *x =
+            diagnosis_add(&l, CONDITION_KEYS_DIFFER, "nodes disagree on %s: %.*s", name,
+                          (int)values.len, (const char *)values.data);
+        x->subject = name;
+        /* A failing check would stop the rolling restart that brings the new version. */
+        if (strcmp(name, "tzdata") == 0) {
+            x->severity = SHERD__V1__SEVERITY__SEVERITY_NOTICE;
+            x->remedy = arena_strdup(a, "Local times can depend on the node. Install the same "
+                                        "tzdata everywhere, and restart the nodes one at a time.");
+        }
     }
     for (size_t i = 0; i < h->n_findings; i++) {
         diagnosis_append(&l, h->findings[i]);

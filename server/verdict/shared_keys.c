@@ -198,6 +198,9 @@ void shared_keys_report(const struct shared_keys *k, const struct config *c, str
     if (c->role_router || c->role_shard) {
         add(out, a, "sql.grids_dir", spatial_grids_fingerprint());
         add(out, a, "sql.geos_version", c->geos_version != NULL ? c->geos_version : "");
+        if (k->tzdata[0] != '\0') {
+            add(out, a, "tzdata", k->tzdata);
+        }
     }
     if (c->role_metadata) {
         add(out, a, "cluster.replace_after", arena_printf(a, "%us", c->replace_after_s));

@@ -187,6 +187,7 @@ void verdict_start(struct fiber *f, struct node *n)
     struct verdict_watch *v = n->verdict = MEM_NEW(struct verdict_watch);
     gate_init(&v->fiber_gone);
     v->self_check = self_check_create();
+    zone_data_version(v->keys.tzdata);
     shared_keys_take_password(&v->keys, n, n->config->password);
     shared_keys_read_file(f, &v->keys, n);
     publish_cluster(v, &(struct diagnosis){0});

@@ -4,6 +4,7 @@
 
 #include "api/conditions.h"
 #include "base/disk/secrets.h"
+#include "base/zone.h"
 #include "verdict.h"
 
 /* ---- audited_tables.c ---- */
@@ -32,6 +33,8 @@ struct shared_keys {
     uint64_t backup_key_ids[SECRET_KEYS_MAX];
     int backup_key_count;         /* 0: the file cannot be read */
     uint64_t lost_storage_key_id; /* It was in use, but not in storage.key_file; or 0. */
+
+    char tzdata[ZONE_VERSION_MAX]; /* The version at the node's start; empty if it is unknown. */
 };
 
 void shared_keys_take_password(struct shared_keys *k, const struct node *n, const char *password);

@@ -514,13 +514,17 @@ def keys_differ(stack):
               "sql.password_file": write_secret(f"{s.dir}/password", "hunter2"),
               "backup.key_file": write_secret(f"{s.dir}/backup.keys", key := secrets.token_hex(32)),
               "storage.key_file": write_secret(f"{s.dir}/storage.keys", secrets.token_hex(32))}
-    w = Watch(s, stack.enter_context(Server(values=values)).start(PATIENCE_S))
+    second = stack.enter_context(Server(values=values))
+    write_secret(f"{s.dir}/tzdata.zi", "# version 2099a")
+    second.environment.update(TZDIR=s.dir)
+    w = Watch(s, second.start(PATIENCE_S))
     w.sees("NodeNotEncrypted", "node 1 has no storage.key_file")
     text = w.sees("KeysDiffer", "backup.key_file: none on node 1; key ", label='key="backup.key_file"')
     expect_text(text, "sql.postgres_version: 15 on node 1; 17 on node 2.", "storage.gc_ttl: 3600s on node 1; 7200s on node 2.",
                 "cluster.replace_after: 300s", "sql.password_file: none on node 1; another value on node 2.",
-                f"backup.directories: {s.dir} on node 1; {s.dir}/b on node 2.")
-    expect(len(w.console("KeysDiffer")) == 6 and key not in text and "hunter2" not in text, text)
+                f"backup.directories: {s.dir} on node 1; {s.dir}/b on node 2.", "2099a on node 2.")
+    expect(sorted(x["severity"] for x in w.console("KeysDiffer")) == ["notice"] + 6 * ["warning"], text)
+    expect(key not in text and "hunter2" not in text, text)
 
 
 @causes("ClaimedByOtherCluster", long=True)
