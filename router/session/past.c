@@ -22,6 +22,7 @@
 #include "base/order.h"
 #include "base/scoped.h"
 #include "catalog/objects.h"
+#include "catalog/partition.h"
 #include "schema/change.h"
 #include "catalog/site.h"
 #include "direct_reads.h"
@@ -198,17 +199,27 @@ static enum past_reads past_reads_of(const Sherd__V1__TableDesc *t)
     return PAST_READS_UNSET;
 }
 
+/* A partition without the parameter takes it from the nearest table above it that has it. */
+static bool denies_past_reads(const struct catalog *c, const Sherd__V1__TableDesc *t)
+{
+    while (t != NULL && past_reads_of(t) == PAST_READS_UNSET) {
+        t = partition_parent(c, t);
+    }
+    return past_reads_of(t) == PAST_READS_OFF;
+}
+
 static struct status *may_read_tables(const struct plan *p, const struct catalog *c)
 {
     const struct plan_dep *deps;
     int n = plan_deps(p, &deps);
     for (int i = 0; i < n; i++) {
         const Sherd__V1__TableDesc *t = catalog_table_by_id(c, deps[i].id);
-        if (past_reads_of(t) == PAST_READS_OFF) {
+        if (t != NULL && denies_past_reads(c, t)) {
             return status_hint(
                 status_sql(DENIED, "42501",
                            "permission denied for a historical read of table \"%s\"", t->name),
-                "The table has past_reads = off. Reset sherd.as_of and sherd.read_staleness.");
+                "The table has past_reads = off, or is a partition of one that has. Reset "
+                "sherd.as_of and sherd.read_staleness.");
         }
     }
     const struct rights *r = plan_rights(p);
@@ -272,8 +283,9 @@ struct status *direct_read_of_past(struct session *s, const Sherd__V1__TableDesc
     if (s->router->site.local != 0) {
         return no_past_on_standby();
     }
-    if (identity_is_super(s) || (strcmp(session_setting(s, "sherd.past_reads"), "on") == 0 &&
-                                 past_reads_of(t) != PAST_READS_OFF)) {
+    SCOPED_CATALOG(c, s->router);
+    if (identity_is_super(s) ||
+        (strcmp(session_setting(s, "sherd.past_reads"), "on") == 0 && !denies_past_reads(c, t))) {
         return NULL;
     }
     return status_sql(DENIED, "42501", "permission denied for historical reads");

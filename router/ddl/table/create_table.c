@@ -9,6 +9,7 @@
 #include "ddl/type/type.h"
 #include "router_internal.h"
 
+#include "analyze/strict_sql.h"
 #include "base/check.h"
 #include "catalog/covering.h"
 #include "catalog/routine.h"
@@ -398,6 +399,13 @@ static struct status *foreign_key(struct ddl *d, Sherd__V1__TableDesc *t,
                                                          : constraint_name(d, t, columns, "fkey");
     TRY(foreign_types_fit(d, t, ref, &k));
     TRY(set_columns(d, t, c, &k));
+    if (t->triggers_disabled || ref->triggers_disabled) {
+        struct status *st =
+            status_sql(INVALID, "01000",
+                       "writes to table \"%s\" ignore foreign key \"%s\" until ENABLE TRIGGER ALL",
+                       t->triggers_disabled ? t->name : ref->name, k.name);
+        TRY(warn_unless_strict(&d->x->env, st));
+    }
     uint32_t oid;
     TRY(ddl_allocate(d, 1, &oid));
     Sherd__V1__ConstraintDesc *out = add_constraint(d, t);
@@ -598,11 +606,13 @@ static struct status *check_expressions(struct ddl *d, const Sherd__V1__TableDes
     return NULL;
 }
 
-static struct status *refuse_clauses(const PgQuery__CreateStmt *s)
+static struct status *refuse_clauses(struct ddl *d, const PgQuery__CreateStmt *s)
 {
     for (size_t i = 0; s->partspec != NULL && i < s->n_options; i++) {
         const char *name = s->options[i]->def_elem->defname;
-        if (!placement_is_option(name) && !row_ttl_is_option(name)) {
+        if (strcmp(name, "past_reads") == 0) {
+            TRY(version_need(meta_version(d->router->meta), FEATURE_INHERITED_PAST_READS));
+        } else if (!placement_is_option(name) && !row_ttl_is_option(name)) {
             return status_hint(
                 status_sql(INVALID, "22023", "unrecognized parameter \"%s\"", name),
                 "A partitioned table has no rows: give the parameter to its partitions.");
@@ -699,7 +709,7 @@ static struct status *add_constraints(struct ddl *d, Sherd__V1__TableDesc *t,
 struct status *ddl_create_table(struct ddl *d, const PgQuery__CreateStmt *s)
 {
     d->tag = "CREATE TABLE";
-    TRY(refuse_clauses(s));
+    TRY(refuse_clauses(d, s));
     uint32_t schema;
     TRY(find_creation_schema(d, s->relation, &schema));
     const char *name = s->relation->relname;

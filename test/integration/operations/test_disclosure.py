@@ -79,6 +79,19 @@ def by_table_and_role(c, db):
     query(db, "ALTER ROLE ann RESET ALL")
 
 
+def partitions(c, db):
+    query(db, """CREATE TABLE tans (n int PRIMARY KEY) PARTITION BY LIST (n) WITH (past_reads = off);
+        CREATE TABLE some_tans PARTITION OF tans DEFAULT PARTITION BY LIST (n); CREATE TABLE tans_1 PARTITION OF some_tans DEFAULT;
+        CREATE TABLE open_tans PARTITION OF tans FOR VALUES IN (2) WITH (past_reads = on); INSERT INTO tans VALUES (1), (2);
+        GRANT SELECT ON tans, some_tans, tans_1, open_tans TO ann""")
+    ann = in_the_past(c, db)
+    for table in "tans", "some_tans", "tans_1":
+        fails("permission denied for a historical read", query, ann, f"TABLE {table}")
+    expect(query(ann, "TABLE open_tans") == [(2,)], "a partition's own option is ignored")
+    query(db, "ALTER TABLE some_tans SET (past_reads = on)")
+    expect(query(in_the_past(c, db), "TABLE tans_1") == [(1,)], "the nearest option is ignored")
+
+
 def later_rights(c, db):
     """Each way to gain a right shows the masked value, and never the original."""
     reader = "FUNCTION f() RETURNS text SECURITY DEFINER LANGUAGE sql AS 'TABLE t'"
@@ -230,7 +243,7 @@ def main(run_case):
     with SecureCluster() as c:
         db = c.login(1, "sherd")
         query(db, SCHEMA)
-        cases = (policies, by_table_and_role, later_rights, later_rights_by_detours, snapshots,
+        cases = (policies, by_table_and_role, partitions, later_rights, later_rights_by_detours, snapshots,
                  monitoring_role, dropped_role, revoked_role, masked_columns, salts)
         return run_cases([(f.__name__, lambda f=f: run_case(f, c, db)) for f in cases])
 
