@@ -98,6 +98,8 @@
     X(addresses, DERIVED, HOME, ALONG, "from the keys of rows; what it lacks is found by a scan") \
     X(temp_schema, RESTORED, TIED(s->temp_schema != 0), TIED(s->temp_schema != 0), \
       "restore.c; a schema change ends replays") \
+    X(discarded_temp, FORBIDS, TIED(s->discarded_temp.len > 0), ALONG, \
+      "DISCARD TEMP ends replays, and runs once in stored code") \
     X(has_on_commit, UNSEEN, HOME, ALONG, \
       "it only says whether a commit has to look at the catalog") \
     X(prepared, FORBIDS, HOME, TIED(has_bound_plans(s)), \
@@ -210,6 +212,7 @@
 #define SESSION_FAILOVER(LOST, SAFE) \
     LOST(advisory, advisory_is_held(s, false), "advisory locks") \
     LOST(temp_schema, has_temporary_objects(s), "temporary objects") \
+    LOST(discarded_temp, s->discarded_temp.len > 0, "temporary objects from before DISCARD TEMP") \
     LOST(portals, has_held_cursors(s), "cursors") \
     LOST(prepared, has_sql_statements(s), "statements of PREPARE") \
     LOST(slots, s->slots != NULL, "replication slots") \

@@ -39,6 +39,7 @@ struct status *point_take(struct session *s, struct session_savepoint *out)
                                       .advisory = s->advisory.undo_count,
                                       .was_read_only = settings_modes(s).read_only,
                                       .notify = s->notify.now,
+                                      .discarded_temp = s->discarded_temp.len,
                                       .effects = effects_so_far(s),
                                       .deferred = deferred_mark(&s->deferred)};
     descriptors_savepoint(&s->descriptors, out->command);
@@ -60,6 +61,7 @@ void point_restore(struct fiber *f, struct session *s, const struct session_save
     settings_undo_to(s, point->undo_count);
     advisory_undo_to(f, s, point->advisory);
     notify_undo_to(s, point->notify);
+    temporary_undo_to(s, point->discarded_temp);
     s->modes.read_only = point->was_read_only;
 }
 

@@ -22,6 +22,7 @@ struct session_savepoint {
     struct digest effects; /* of the running replay step */
     struct notify_marks notify;
     struct deferred_mark deferred;
+    size_t discarded_temp; /* The length of the session's list. */
 };
 
 struct status *point_take(struct session *s, struct session_savepoint *out) STATUS_MUST_CHECK;

@@ -530,6 +530,7 @@ struct session {
     struct suspect *suspect;                /* retry/blocked.c; NULL before the first statement */
     uint64_t staleness_floor; /* sherd.read_staleness reads no further back: past_rights.h */
     struct checked_bounds checked_bounds[CHECKED_BOUNDS_MAX]; /* the newest first */
+    struct buf discarded_temp; /* The uint32_t ids of the schemas that this transaction has discarded. */
 };
 
 static inline const struct session_hooks *session_hooks(const struct session *s)
@@ -861,6 +862,11 @@ struct status *constraints_again(struct fiber *f, struct session *s,
 /* ---- temporary.c ---- */
 /* Drops its temporary tables. */
 void temporary_forget(struct session *s);
+/* DISCARD TEMP hides the temporary schema at once, and the commit drops it. */
+void temporary_discard(struct session *s);
+/* Undoes the discards since discarded_temp had this length. */
+void temporary_undo_to(struct session *s, size_t length);
+void temporary_txn_end(struct session *s, bool committed);
 /* ON COMMIT DROP and DELETE ROWS. */
 struct status *temporary_before_commit(struct fiber *f, struct session *s) STATUS_MUST_CHECK;
 

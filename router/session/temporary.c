@@ -17,15 +17,51 @@ void session_use_temporary(struct session *s, uint32_t schema_id, bool ends_by_c
     s->search_path_revision = 0; /* it is found anew */
 }
 
-void temporary_forget(struct session *s)
+void temporary_discard(struct session *s)
 {
     if (s->temp_schema != 0) {
-        temporary_drop(s->router, s->temp_schema);
+        buf_put(&s->discarded_temp, &s->temp_schema, sizeof(s->temp_schema));
         replay_give_up(s);
     }
     s->temp_schema = 0;
     s->has_on_commit = false;
     s->search_path_revision = 0;
+}
+
+static uint32_t discarded_at(const struct session *s, size_t offset)
+{
+    uint32_t id = 0;
+    memcpy(&id, s->discarded_temp.data + offset, sizeof(id));
+    return id;
+}
+
+/* The later schemas were created after the first undone discard, so the same rollback removes them. */
+void temporary_undo_to(struct session *s, size_t length)
+{
+    if (length < s->discarded_temp.len) {
+        session_use_temporary(s, discarded_at(s, length), true);
+        s->discarded_temp.len = length;
+    }
+}
+
+void temporary_txn_end(struct session *s, bool committed)
+{
+    if (!committed) {
+        temporary_undo_to(s, 0);
+    }
+    for (size_t at = 0; at < s->discarded_temp.len; at += sizeof(uint32_t)) {
+        temporary_drop(s->router, discarded_at(s, at));
+    }
+    if (s->discarded_temp.data != NULL) {
+        buf_deinit(&s->discarded_temp);
+        s->discarded_temp = (struct buf){0};
+    }
+}
+
+void temporary_forget(struct session *s)
+{
+    temporary_discard(s);
+    temporary_txn_end(s, true);
 }
 
 struct ending {

@@ -809,6 +809,7 @@ void settings_restore(struct session *s, const struct settings_image *image)
 /* SET LOCAL ends with the transaction; a plain SET is undone when the transaction rolls back. */
 void settings_txn_end(struct session *s, bool committed)
 {
+    temporary_txn_end(s, committed); /* DISCARD TEMP ends as SET does. */
     if (!committed) {
         settings_undo_to(s, 0);
     }
@@ -1080,10 +1081,10 @@ struct status *settings_statement(struct fiber *f, struct session *s, const void
             settings_txn_end(s, true);
             advisory_unlock_all(f, s);
             notify_unlisten_all(s);
-        }
-        if (n->discard_stmt->target == PG_QUERY__DISCARD_MODE__DISCARD_ALL ||
-            n->discard_stmt->target == PG_QUERY__DISCARD_MODE__DISCARD_TEMP) {
             temporary_forget(s);
+        }
+        if (n->discard_stmt->target == PG_QUERY__DISCARD_MODE__DISCARD_TEMP) {
+            temporary_discard(s);
         }
         if (n->discard_stmt->target == PG_QUERY__DISCARD_MODE__DISCARD_ALL ||
             n->discard_stmt->target == PG_QUERY__DISCARD_MODE__DISCARD_SEQUENCES) {

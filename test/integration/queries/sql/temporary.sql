@@ -14,6 +14,21 @@ BEGIN; INSERT INTO brief VALUES (1), (2); COMMIT
 BEGIN; INSERT INTO brief VALUES (1), (1); COMMIT
 BEGIN READ ONLY; INSERT INTO brief VALUES (1); COMMIT
 SELECT * FROM brief
+-- A rollback undoes DISCARD TEMP, so the name does not fall through to a permanent table.
+CREATE TEMP TABLE b AS SELECT 7 AS a
+BEGIN; DISCARD TEMP; TABLE b; ROLLBACK; TABLE b
+DISCARD TEMP; SELECT 1 / 0
+TABLE b
+INSERT INTO brief VALUES (1)
+TABLE brief
+DO $$ BEGIN DISCARD TEMP; RAISE 'undone'; EXCEPTION WHEN raise_exception THEN UPDATE b SET a = a + 1; END $$
+BEGIN; DISCARD TEMP; CREATE TEMP TABLE b AS SELECT 9 AS a; SAVEPOINT s; DISCARD TEMP; TABLE b; ROLLBACK TO s; TABLE b; ROLLBACK
+TABLE b
+BEGIN; SAVEPOINT s; DISCARD TEMP; ROLLBACK TO s; COMMIT; TABLE b
+BEGIN; DISCARD TEMP; CREATE TEMP TABLE b AS SELECT 10 AS a; COMMIT; TABLE b
+DISCARD TEMP
+TABLE scratch
+TABLE b
 -- The session's search path changes under a statement: with its first temporary table, and in a function with SET search_path.
 DISCARD TEMP
 CREATE TYPE phase AS ENUM ('new', 'late'); CREATE DOMAIN amount AS int; CREATE TABLE seen (n int); CREATE SCHEMA elsewhere
