@@ -16,7 +16,18 @@ download() {
 }
 
 download_source() {
-    download df2c50503295f325e7c8d7b783aca8ba4773919cde984193850cf9e361dfd28c "$source"
+    download df2c50503295f325e7c8d7b783aca8ba4773919cde984193850cf9e361dfd28c "$source" &&
+        download 174b08f3092a8f10cf51d618d934d9703b88b4c51abf41d33535a12b7797e970 "$package" # only for its list of copyright holders
+}
+
+download_build() {
+    [ "$(uname -m)" = x86_64 ] && command -v micromamba >/dev/null &&
+        timeout --foreground --kill-after 5 300 micromamba create --yes --quiet --no-deps --prefix "$work/conda" \
+            --override-channels --channel conda-forge "geos=$version=h97f6797_0" 9>&- &&
+        sha256sum --check --quiet <<END
+096c4bba1e5118ddb3bb796f5afb002547d0b64c785a03b4b72712b721eac637  conda/lib/${libraries[0]}
+ca49c57745d6ad61e11405d67e3768ced967382cf23cf3c6e6926578e1f6edc5  conda/lib/${libraries[1]}
+END
 }
 
 mkdir -p "$home"
@@ -27,13 +38,8 @@ work=$(mktemp -d "$home/work.XXXXXX")
 trap 'rm -rf "$work"' EXIT
 cd "$work"
 
-if [ "$(uname -m)" = x86_64 ] && command -v micromamba >/dev/null &&
-    micromamba create --yes --quiet --no-deps --prefix "$work/built" --override-channels --channel conda-forge "geos=$version=h97f6797_0"; then
-    sha256sum --check --quiet <<END
-096c4bba1e5118ddb3bb796f5afb002547d0b64c785a03b4b72712b721eac637  built/lib/${libraries[0]}
-ca49c57745d6ad61e11405d67e3768ced967382cf23cf3c6e6926578e1f6edc5  built/lib/${libraries[1]}
-END
-    download_source
+if download_build && download_source; then
+    mv conda built
 elif [ "$*" = --compile ]; then
     download_source
     cmake -E tar xf "$source"
@@ -44,7 +50,6 @@ else
     exit 0
 fi
 
-download 174b08f3092a8f10cf51d618d934d9703b88b4c51abf41d33535a12b7797e970 "$package" # only for its list of copyright holders
 dpkg-deb --extract "$package" debian
 mkdir result
 cp "${libraries[@]/#/built/lib/}" "$source" "debian/usr/share/doc/libgeos$version/copyright" result
