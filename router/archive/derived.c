@@ -3,6 +3,7 @@
 
 #include "analyze/analyze.h"
 #include "analyze/routine/index_code.h"
+#include "analyze/routine/key_rules.h"
 #include "base/log.h"
 #include "base/loop/parking.h"
 #include "catalog/catalog_names.h"
@@ -13,9 +14,18 @@
 #include "metadata/large_catalog.h"
 #include "session/internal.h"
 #include "sql/acl_item.h"
+#include "sql/spatial/index.h"
 
 #define OUTDATED_COLUMN "generated column \""
 #define KEEPS_OLD_VALUES OUTDATED_COLUMN "%s\" keeps its old values"
+#define SPATIAL_REASON "with this cluster's GEOS and PROJ, "
+
+struct spatial_rule {
+    const struct expr *e;
+    int ordinal; /* of a generated column, or -1 */
+    const char *name;
+    struct spatial_rule *next;
+};
 
 struct derived {
     struct fiber *f;
@@ -32,6 +42,8 @@ struct derived {
     bool *is_changed; /* by ordinal */
     size_t at;        /* the column that is being renumbered */
     bool reads_change;
+    struct spatial_rule *spatial; /* those that no row has violated yet */
+    bool has_listed_spatial, calls_spatial;
 };
 
 static bool selects_search(uint32_t oid)
@@ -210,23 +222,27 @@ static bool is_in_key(const Sherd__V1__TableDesc *t, uint32_t ordinal)
     return is;
 }
 
+static bool is_same_value(const struct row_column *column, const struct datum *x,
+                          const struct datum *y)
+{
+    SCOPED_BUF(of_x);
+    SCOPED_BUF(of_y);
+    row_encode(&of_x, column, 1, x);
+    row_encode(&of_y, column, 1, y);
+    return slice_eq(buf_slice(&of_x), buf_slice(&of_y));
+}
+
 static struct status *generate(struct derived *w, const struct set_item *rule, struct datum *io)
 {
     const Sherd__V1__ColumnDesc *c = w->t->columns[rule->ordinal];
     if (!may_differ(w, rule->value, c->generated_sql)) {
         return NULL;
     }
-    SCOPED_BUF(before);
-    SCOPED_BUF(after);
     struct datum value = DATUM_NULL;
     bool failed = expr_calls_unsealed(rule->value); /* Such a call needs a session. */
     TRY(failed ? NULL : evaluate(w, rule->value, &value, &failed));
-    if (!failed) {
-        row_encode(&before, &w->rules.row_columns[c->ordinal], 1, io);
-        row_encode(&after, &w->rules.row_columns[c->ordinal], 1, &value);
-        if (slice_eq(buf_slice(&before), buf_slice(&after))) {
-            return NULL;
-        }
+    if (!failed && is_same_value(&w->rules.row_columns[c->ordinal], io, &value)) {
+        return NULL;
     }
     if (failed || (value.is_null && c->not_null) || is_in_key(w->t, c->ordinal)) {
         return report(w, w->t->id, arena_printf(w->eval.arena, KEEPS_OLD_VALUES, c->name));
@@ -335,6 +351,103 @@ struct status *derived_renumber(struct derived *w, struct arena *a, const struct
     }
     TRY(note_exclusions(w));
     return test_bound(w);
+}
+
+static void see_call(struct expr **node, void *ctx)
+{
+    struct derived *w = ctx;
+    const struct func_def *f = (*node)->func;
+    if (f != NULL) {
+        w->calls_spatial |= f->routine_id != 0
+                                ? routine_uses_spatial_library(&w->env, w->t, f->routine_id)
+                                : func_uses_spatial_library(f);
+    }
+}
+
+static struct status *add_if_spatial(struct derived *w, const struct expr *e, int ordinal,
+                                     const char *name)
+{
+    struct expr *root = (struct expr *)(uintptr_t)e;
+    w->calls_spatial = false;
+    expr_walk(&root, see_call, w);
+    if (!w->calls_spatial || expr_is_stable(e) || expr_is_volatile(e)) {
+        return NULL;
+    }
+    if (expr_calls_unsealed(e)) { /* Such a call needs a session. */
+        const char *reason = arena_printf(w->omitted->a, SPATIAL_REASON "%s was not tested", name);
+        return w->x->plan->is_of_other_cluster ? report(w, w->t->id, reason) : NULL;
+    }
+    struct spatial_rule *rule = ARENA_NEW(w->omitted->a, struct spatial_rule);
+    *rule = (struct spatial_rule){e, ordinal, name, w->spatial};
+    w->spatial = rule;
+    return NULL;
+}
+
+static struct status *list_spatial_rules(struct derived *w)
+{
+    struct arena *a = w->omitted->a;
+    w->has_listed_spatial = true;
+    if (w->x->plan->manifest[0] == '\0' ||
+        !version_has(meta_version(w->env.router->meta), FEATURE_NEW_GEOS) ||
+        catalog_extension(w->env.catalog, w->t->database_id, "postgis") == NULL) {
+        return NULL;
+    }
+    TRY(w->has_rules ? NULL : analyze_rules(w));
+    for (int i = 0; i < w->rules.ngenerated - w->rules.nvirtual; i++) {
+        const struct set_item *rule = &w->rules.generated[i];
+        const char *name = w->t->columns[rule->ordinal]->name;
+        TRY(add_if_spatial(w, rule->value, rule->ordinal,
+                           arena_printf(a, "the expression of column \"%s\"", name)));
+    }
+    for (int i = 0; i < w->rules.nchecks; i++) {
+        const Sherd__V1__ConstraintDesc *k = w->rules.checks[i];
+        if (k == NULL || k->validated) {
+            TRY(add_if_spatial(w, w->rules.check_exprs[i], -1,
+                               k != NULL ? arena_printf(a, "constraint \"%s\"", k->name)
+                                         : "the domain of a column"));
+        }
+    }
+    return w->rules.bound != NULL ? add_if_spatial(w, w->rules.bound, -1, "the partition's bound")
+                                  : NULL;
+}
+
+static bool satisfies(const struct derived *w, const struct spatial_rule *rule,
+                      const struct datum *value)
+{
+    if (rule->ordinal >= 0) {
+        return is_same_value(&w->rules.row_columns[rule->ordinal], w->row.cols[rule->ordinal],
+                             value);
+    }
+    return value->is_null ? rule->e != w->rules.bound : value->i != 0;
+}
+
+struct status *derived_test_spatial(struct derived *w, struct arena *a, struct datum *row)
+{
+    TRY(w->has_listed_spatial ? NULL : list_spatial_rules(w));
+    w->eval.arena = w->row.arena = a;
+    for (size_t i = 0; w->spatial != NULL && i < w->t->n_columns; i++) {
+        w->row.cols[i] = &row[i];
+        w->row.types[i] = w->t->columns[i]->type;
+    }
+    for (struct spatial_rule **at = &w->spatial; *at != NULL;) {
+        struct spatial_rule *rule = *at;
+        struct datum value = DATUM_NULL;
+        bool failed = false;
+        TRY(evaluate(w, rule->e, &value, &failed));
+        if (!failed && satisfies(w, rule, &value)) {
+            at = &rule->next;
+            continue;
+        }
+        *at = rule->next;
+        TRY(report(w, w->t->id,
+                   arena_printf(a, SPATIAL_REASON "a row does not match %s", rule->name)));
+    }
+    return NULL;
+}
+
+bool derived_is_spatial(const Sherd__V1__OmittedIndex *x)
+{
+    return slice_has_prefix(slice_str(x->reason), slice_str(SPATIAL_REASON));
 }
 
 static struct status *update_column(struct fiber *f, struct router *r, const struct catalog *c,

@@ -24,6 +24,11 @@ struct derived *derived_open(struct fiber *f, const struct restore *x,
 /* `from` is the layout that the row was decoded with. */
 struct status *derived_renumber(struct derived *w, struct arena *a, const struct row_column *from,
                                 struct datum *row) STATUS_MUST_CHECK;
+/* The backup may come from a cluster with another GEOS or other grids. This reports the generated columns,
+ * checks and bounds that call GEOS or PROJ, and that the row does not satisfy here. It changes nothing. */
+struct status *derived_test_spatial(struct derived *w, struct arena *a,
+                                    struct datum *row) STATUS_MUST_CHECK;
+bool derived_is_spatial(const Sherd__V1__OmittedIndex *x);
 /* Whether x reports a generated column that keeps its old values. */
 bool derived_is_outdated(const Sherd__V1__OmittedIndex *x);
 /* Once the restore is published, an UPDATE computes such a column. This may be repeated. An error is

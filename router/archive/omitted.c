@@ -301,6 +301,11 @@ static struct status *give_up_rule(struct ddl *d, const Sherd__V1__TableDesc *t,
         hint = "Create a new partition, and insert these rows into the parent. Then validate any "
                "foreign keys to the parent, which are NOT VALID.";
         TRY(detach(d, t));
+    } else if (derived_is_spatial(x)) {
+        result = "is restored unchanged";
+        hint = "Restore into a cluster with the original sql.geos_version and grids, or correct "
+               "the rows that sherd_check() lists. UPDATE ... SET column = DEFAULT computes a "
+               "generated column again.";
     }
     *out_warning = status_hint(status_sql(INVALID, "01000", "%s %s: %s", table, result, x->reason),
                                "%s", hint);

@@ -1,5 +1,6 @@
 /* What a restore takes, and under which ids: see plan.h. */
 #include "branch.h"
+#include "analyze/routine/index_code.h"
 #include "derived.h"
 #include "plan_record.h"
 #include "restore_schedules.h"
@@ -187,6 +188,10 @@ static struct status *read_table(struct planning *p, struct object *o)
         o->copy_reason = branch_copy_reason(object_table(o));
         if (o->copy_reason == NULL && table_computes_with_ids(object_table(o), find_in_backup, p)) {
             o->copy_reason = "Its expressions contain the ids of objects.";
+        }
+        if (catalog_extension(p->d->catalog, object_table(o)->database_id, "postgis") != NULL &&
+            !index_code_is_current(p->d->catalog, object_table(o))) {
+            o->copy_reason = "The functions in its indexes may have used another version of GEOS.";
         }
     }
     if (!may_share || o->copy_reason != NULL) {

@@ -68,6 +68,7 @@ static struct status *put_row(struct fiber *f, struct filling *w, struct slice s
 {
     TRY(make_entries(w, &stored));
     const struct entries *e = w->e;
+    TRY(derived_test_spatial(w->derived, e->a, e->row));
     TRY(refill_add(f, &w->out, REFILL_ROW, e->key, stored));
     for (int i = 0; i < e->n; i++) {
         uint32_t at = id_map_get(&w->lanes, e->v[i].index->oid);

@@ -322,9 +322,9 @@ struct status *trial_tables(struct fiber *f, struct job_run *run, const struct c
     for (size_t i = 0; i < run->job->n_omitted; i++) {
         const Sherd__V1__OmittedIndex *part = run->job->omitted[i];
         job_notice(run->active,
-                   status_sql(INVALID, "01000",
-                              "in a restore of table \"%s\", ids of objects change, and %s",
+                   status_sql(INVALID, "01000", "in a restore of table \"%s\", %s%s",
                               name_of(&x, catalog_table_by_id(d.catalog, part->table_id)),
+                              derived_is_spatial(part) ? "" : "ids of objects change, and ",
                               part->reason));
     }
     if (too_large < count) {

@@ -14,6 +14,7 @@
 #include "catalog/search_objects.h"
 #include "catalog/text_rules.h"
 #include "sql/calls.h"
+#include "sql/spatial/index.h"
 
 #include <ctype.h>
 #include <xxhash.h>
@@ -141,9 +142,10 @@ struct survey {
     const Sherd__V1__TableDesc *table;
     const char *only_key;       /* the text of the one key to start from; NULL: all keys */
     const char *default_config; /* the setting default_text_search_config, or NULL */
-    struct buf path;  /* ids of the schemas that a name without a schema may be found in */
-    struct buf found; /* ids of routines and types, in the order in which they were reached */
-    struct buf facts; /* what the fingerprint is the hash of */
+    struct buf path;       /* ids of the schemas that a name without a schema may be found in */
+    struct buf found;      /* ids of routines and types, in the order in which they were reached */
+    struct buf facts;      /* what the fingerprint is the hash of */
+    uint32_t only_routine; /* the one routine to start from, or 0 */
 };
 
 static void reach_type(struct survey *s, type_oid type)
@@ -372,6 +374,8 @@ static void survey_all(struct survey *s)
     buf_clear(&s->facts);
     if (s->only_key != NULL) {
         reach_key(s, s->only_key);
+    } else if (s->only_routine != 0) {
+        reach_routine(s, s->only_routine);
     } else {
         status_free(definitions_each(&s->table->base, reach_ids_of_key, s));
     }
@@ -410,6 +414,54 @@ static void survey_deinit(struct survey *s)
     buf_deinit(&s->path);
     buf_deinit(&s->found);
     buf_deinit(&s->facts);
+}
+
+static bool names_spatial_function(const char *text)
+{
+    SCOPED_ARENA(a);
+    int n = 0;
+    const char **words = words_of(a, text, &n);
+    bool names = false;
+    for (int i = 0; i < n; i++) {
+        struct slice name = slice_str(words[i]);
+        const struct func_def *f = is_word(words[i + 1], "(") ? func_overload(name, NULL) : NULL;
+        for (; f != NULL; f = func_overload(name, f)) {
+            names |= func_uses_spatial_library(f);
+        }
+    }
+    return names;
+}
+
+static bool has_reached_spatial_library(const struct survey *s)
+{
+    if (catalog_extension(s->env.catalog, s->env.database_id, "postgis") == NULL) {
+        return false;
+    }
+    bool has = false;
+    for (size_t at = 0; !has && at < s->found.len; at += sizeof(uint32_t)) {
+        const Sherd__V1__RoutineDesc *d =
+            catalog_routine_by_id(s->env.catalog, get_u32(s->found.data + at));
+        has = d != NULL && names_spatial_function(d->body);
+        for (size_t i = 0; d != NULL && i < d->n_statements; i++) {
+            has |= names_spatial_function(d->statements[i]->query_sql);
+        }
+    }
+    return has;
+}
+
+bool routine_uses_spatial_library(const struct plan_env *env, const Sherd__V1__TableDesc *t,
+                                  uint32_t routine_id)
+{
+    SCOPED_ARENA(a);
+    struct survey s = {.env = *env, .a = a, .table = t, .only_routine = routine_id};
+    struct schema_list all = schemas_of(env->catalog, env->database_id, a);
+    for (int i = 0; i < all.n; i++) {
+        buf_put_u32(&s.path, all.v[i]->id);
+    }
+    survey_all(&s);
+    bool uses = has_reached_spatial_library(&s);
+    survey_deinit(&s);
+    return uses;
 }
 
 static void add_schema(struct survey *s, Sherd__V1__IndexCode *code, const char *name)
@@ -454,6 +506,11 @@ Sherd__V1__IndexCode *index_code_survey(const struct catalog *c, struct arena *a
     add_schema(&s, code, "public");
 
     survey_along_path(&s);
+    /* The older GEOS adds nothing, so the fingerprints of release 0.10 stay valid. A partitioned
+     * table has no entries to rebuild. */
+    if (spatial_geos_is_new() && t->partition_key == NULL && has_reached_spatial_library(&s)) {
+        buf_put_cstr(&s.facts, SPATIAL_GEOS_NEW);
+    }
     code->routine_id = ARENA_ARRAY(a, uint32_t, s.found.len);
     for (size_t at = 0; at < s.found.len; at += sizeof(uint32_t)) {
         if (catalog_routine_by_id(c, get_u32(s.found.data + at)) != NULL) {

@@ -24,6 +24,7 @@ TRACK = "'LINESTRING(0 -0.01,10 0,20 -0.02,30 -0.01,40 0.01,50 0)'::geometry"  #
 HULLS_COVER = """SELECT bool_and(ST_Covers(ST_ConcaveHull(g, 0.5), g))
                  FROM (SELECT ST_Collect(ST_Point(i * 10, 0.1 * sin(i * i * k))) g
                        FROM generate_series(1, 8) i, generate_series(1, 10) k GROUP BY k) tracks"""
+HAS_NEW_GEOS = pathlib.Path(SHERDD).parents[1].joinpath("lib/sherd/spatial/libgeos.so.3.13.1").exists()
 SMALL_WORK = "SELECT ST_NPoints(ST_Intersection(ST_Buffer(ST_MakePoint(0, 0), 1, 99), ST_Buffer(ST_MakePoint(1, 0), 1, 99))) > 99"
 
 
@@ -112,7 +113,7 @@ def crashes():
 
 def geos_versions():
     """A cluster keeps the GEOS that it was created with, and a standby takes that of its primary."""
-    if not pathlib.Path(SHERDD).parents[1].joinpath("lib/sherd/spatial/libgeos.so.3.13.1").exists():
+    if not HAS_NEW_GEOS:
         return "skipped: this build has only one GEOS"
     hull, insert = f"SELECT ST_Covers(ST_ConcaveHull({TRACK}, 0.5), {TRACK})", f"INSERT INTO t VALUES ({TRACK})"
     with Pair(primary={"sql.geos_version": "3.11.1"}) as p:
@@ -136,6 +137,35 @@ def geos_versions():
         run(conn, insert)
         expect(run(conn, "SELECT * FROM sherd_check('t')") == [], "the index is right")
         expect(run(conn, HULLS_COVER) == [(True,)], "no vertex is lost")
+    return None
+
+
+def stored_results_of_geos():
+    """The older GEOS merges a polygon into an empty collection, and the newer one into a line."""
+    if not HAS_NEW_GEOS:
+        return "skipped: this build has only one GEOS"
+    points, row = "ST_NPoints(ST_LineMerge(g))", "VALUES ('POLYGON((0 0,1 0,1 1,0 0))')"
+    with Server(values={"sql.geos_version": "3.11.1"}) as s:
+        s.values["backup.directories"] = f"[{s.dir}/backup]"
+        conn, url = s.start().connect(), f"file://{s.dir}/backup"
+        run(conn, f"""CREATE EXTENSION postgis;
+            CREATE FUNCTION f(g geometry) RETURNS int IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN {points}; END';
+            CREATE TABLE t (g geometry CHECK (ST_IsValid(g)), n int GENERATED ALWAYS AS ({points}) STORED,
+                            CONSTRAINT few CHECK ({points} = 0)) PARTITION BY LIST (f(g));
+            CREATE TABLE part PARTITION OF t FOR VALUES IN (0); INSERT INTO t {row};
+            CREATE TABLE u (g geometry); CREATE INDEX ON u (f(g)); INSERT INTO u {row}""")
+        run(conn, f"BACKUP DATABASE sherd TO '{url}'")
+        s.stop()
+        s.values["sql.geos_version"] = "3.13.1"
+        conn = s.start().connect()
+        search = "SET enable_seqscan = off; SELECT count(*) FROM u WHERE f(g) = 4"
+        expect(run(conn, search) == [(1,)] and sqlstate(conn, f"INSERT INTO u {row}") == "55000", "the old index is not trusted")
+        run(conn, "REINDEX TABLE u")
+        expect(run(conn, f"INSERT INTO u {row}; {search}") == [(2,)], "the index is rebuilt")
+        run(conn, f"RESTORE DATABASE sherd AS restored FROM '{url}'")
+        named = sorted(text.partition("does not match ")[2].partition("\n")[0] for text in conn.notices if "GEOS" in text)
+        expect(named == ['constraint "few"', 'the expression of column "n"', "the partition's bound"], conn.notices)
+        expect(run(s.connect(database="restored"), "SELECT n FROM t") == [(0,)], "the row is unchanged")
     return None
 
 
@@ -267,5 +297,6 @@ def odd_input():
 
 if __name__ == "__main__":
     names = set(sys.argv[1:]) - {"--long"}
-    cases = [cancels, crashes, batches, memory, grids, damaged_installation, odd_input] + [jobs, geos_versions] * ("--long" in sys.argv)
+    cases = [cancels, crashes, batches, memory, grids, damaged_installation, odd_input, stored_results_of_geos]
+    cases += [jobs, geos_versions] * ("--long" in sys.argv)
     sys.exit(run_cases([(fn.__name__, fn) for fn in cases if fn.__name__ in names or not names]))
