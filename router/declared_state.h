@@ -318,6 +318,7 @@
     X(claim_advances, UNSEEN, OWN, NEVER, "") \
     X(claim_advance_ns, UNSEEN, OWN, NEVER, "") \
     X(stats, UNSEEN, OWN, NEVER, "") \
+    X(watch, SCOPED, OWN, NEVER, "") \
     X(tallied_table, SCOPED, OWN, NEVER, "") \
     X(tallied_rows, SCOPED, OWN, NEVER, "") \
     \

@@ -157,6 +157,7 @@ struct txn {
         struct status *(*run)(struct fiber *f, struct txn *t, void *ctx); /* or NULL */
         void *ctx;
     } lock_check; /* C8: it fails if a table lock may have been lost */
+    struct write_watch *watch; /* txn_watch_writes() */
 };
 
 /* Whether the shard must not choose the commit timestamp (Y2, C8). */

@@ -77,3 +77,14 @@ void txn_check_locks_by(struct txn *t,
     t->lock_check.run = check;
     t->lock_check.ctx = ctx;
 }
+
+void txn_watch_writes(struct txn *t, struct write_watch *w)
+{
+    w->outer = t->watch;
+    t->watch = w;
+}
+
+void txn_end_watch(struct txn *t)
+{
+    t->watch = t->watch->outer;
+}

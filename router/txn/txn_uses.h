@@ -46,4 +46,13 @@ void txn_check_locks_by(struct txn *t,
 /* E6: whether it has a read of the table that would have been reserved. */
 bool leased_reserves(const struct txn *t, uint64_t shard_id, uint32_t table_id);
 
+struct write_watch {
+    struct write_watch *outer;
+    uint32_t table_id;
+    bool is_written;
+};
+/* Between these calls, a write to the table sets is_written. Watches may be nested. */
+void txn_watch_writes(struct txn *t, struct write_watch *w);
+void txn_end_watch(struct txn *t);
+
 #endif

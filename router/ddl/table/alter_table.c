@@ -570,7 +570,8 @@ static struct status *table_command(struct ddl *d, const Sherd__V1__TableDesc *t
         return alter_set_expression(d, t, c, is_only);
     }
     bool has_more = cmds[i + 1] != NULL && cmds[i + 1]->subtype == c->subtype;
-    if (c->subtype == PG_QUERY__ALTER_TABLE_TYPE__AT_AddColumn && has_more && d->new_columns == NULL) {
+    if (c->subtype == PG_QUERY__ALTER_TABLE_TYPE__AT_AddColumn && d->new_columns == NULL &&
+        (has_more || t->n_heirs > 0)) { /* A default may read the parent, which its heirs must match. */
         alter_begin_columns(d, false);
     }
     if (c->subtype != PG_QUERY__ALTER_TABLE_TYPE__AT_AlterColumnType) {

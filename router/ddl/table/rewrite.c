@@ -20,10 +20,13 @@
 #include "using_index.h"
 
 #include "analyze/large_use.h"
+#include "catalog/routine.h"
 #include "exec/exec.h"
+#include "exec/write/altered_table.h"
 #include "exec/write/row_trail.h"
 #include "schema/schema_log.h"
 #include "stats/known.h"
+#include "txn/txn_uses.h"
 
 #include "base/check.h"
 #include "base/scoped.h"
@@ -166,7 +169,12 @@ static struct status *change_rows(void *ctx, struct arena *a, struct row_copy *r
     uint64_t before = w->counts_growth ? stored_size(a, w->old, rows, n) : 0;
     int watched = w->rekeying.trail != NULL ? n : 0;
     const struct slice *old_keys = keys_of(a, w->old, rows, watched);
-    TRY(compute(w, a, rows, n));
+    struct write_watch watch = {.table_id = w->old->id}; /* A function's write would be lost. */
+    txn_watch_writes(w->d->x->txn, &watch);
+    struct status *computed = compute(w, a, rows, n);
+    txn_end_watch(w->d->x->txn);
+    TRY(computed);
+    TRY(watch.is_written ? altered_error(w->old) : NULL);
     for (int r = 0; r < n; r++) {
         TRY(check_not_null(w->fresh, rows[r].values));
     }
@@ -305,15 +313,40 @@ static struct status *forget_statistics(struct ddl *d, const Sherd__V1__TableDes
     return NULL;
 }
 
+/* Users' functions may read the table while it is filled. Until that ends, the transaction's catalog
+ * therefore points to the old rows, in which new columns are NULL. */
+static struct status *fill_showing_old_rows(struct ddl *d, const struct fill *fill, Sherd__V1__TableDesc *fresh)
+{
+    Sherd__V1__TableDesc *shown = NULL;
+    TRY(copy_table(d, fill->from, &shown));
+    shown->version = fresh->version;
+    shown->next_index_id = fresh->next_index_id;
+    for (size_t i = shown->n_columns; i < fresh->n_columns; i++) {
+        *add_column(d, shown) = *fresh->columns[i];
+    }
+    TRY(move_references(d, fresh, shown));
+    TRY(commit_table(d, shown));
+    struct slice before = pb_pack_in(table_now(d, fresh->id), d->a);
+    TRY(fill_indexes(d, fill));
+    ddl_refresh_catalog(d);
+    const Sherd__V1__TableDesc *after = catalog_table_by_id(d->catalog, fresh->id);
+    if (after == NULL || !slice_eq(before, pb_pack_in(after, d->a))) {
+        return altered_error(fresh);
+    }
+    TRY(move_references(d, shown, fresh));
+    return commit_table(d, fresh);
+}
+
 struct status *rewrite_table(struct ddl *d, const Sherd__V1__TableDesc *t,
                              Sherd__V1__TableDesc *fresh, const struct new_value *values, int n)
 {
     bool is_empty = false;
-    bool keeps_values = true;
+    bool keeps_values = true, calls_routine = false;
     for (int i = 0; i < n; i++) {
         if (values[i].value != NULL) {
             TRY(execute_check(&d->x->env, values[i].value));
             keeps_values &= values[i].is_relabeled;
+            calls_routine |= expr_calls_routine(values[i].value);
         }
     }
     TRY(move_keys(d, t, fresh, &is_empty));
@@ -336,7 +369,7 @@ struct status *rewrite_table(struct ddl *d, const Sherd__V1__TableDesc *t,
     }
     w.counts_growth = n > 0 && fill.own == NULL && txn_has_quota(d->x->txn);
     d->repeats_index_calls = keeps_values;
-    struct status *filled = fill_indexes(d, &fill);
+    struct status *filled = calls_routine ? fill_showing_old_rows(d, &fill, fresh) : fill_indexes(d, &fill);
     d->repeats_index_calls = false;
     TRY(filled);
     TRY(row_trail_end_rekeying(&w.rekeying));

@@ -70,5 +70,9 @@ ALTER TABLE lines ALTER head TYPE text USING nextval('calls'), ADD h text NOT NU
 ALTER TABLE parted ADD w bigint DEFAULT nextval('calls'), ALTER p TYPE int USING currval('calls'); SELECT p, w FROM parted
 CREATE TABLE both_ways () INHERITS (keyless, heir); ALTER TABLE keyless ALTER n TYPE bigint USING nextval('calls'), ADD g bigint GENERATED ALWAYS AS (-n) STORED, ADD w bigint DEFAULT lastval(); TABLE keyless
 ALTER TABLE lines ADD z int, ALTER z TYPE bigint USING nextval('calls')
+-- A function sees the old rows of the table that is being rewritten.
+CREATE FUNCTION heads_below(k int) RETURNS int LANGUAGE plpgsql AS $$BEGIN RETURN (SELECT count(*) FROM heads WHERE id < k); END$$
+ALTER TABLE heads ADD total int DEFAULT heads_below(1000); TABLE heads
+ALTER TABLE heads ALTER total TYPE int USING heads_below(id); INSERT INTO parted (n, f) VALUES (1, 1); SELECT *, heads_below(id) FROM heads
 -- Equal calls stay equal when a plan is shared between literals.
 INSERT INTO drawn VALUES (unnest(ARRAY[2, nextval('calls')]) + 0, unnest(ARRAY[2, nextval('calls')])) RETURNING *
