@@ -60,7 +60,7 @@ def fields_of(headers, body, rows, prefix=""):
 def session_functions(root):
     """The names in the rows of built-in functions that have the flag NS."""
     for path in (root / "sql").rglob("*.[ch]"):
-        for name, columns in re.findall(r'\bF\([^,()]+,\s*"([^"]+)",(.*)', without_comments(path)):
+        for name, columns in re.findall(r'\b(?:F\(|SUPPORT_ROW\(F,)[^,()]+,\s*"([^"]+)",(.*)', without_comments(path)):
             if re.search(r"\bNS\b", columns):
                 yield name
 
