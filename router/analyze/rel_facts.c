@@ -2,6 +2,7 @@
 #include "rel_facts.h"
 
 #include "analyze.h"
+#include "rights.h"
 
 static bool list_has(int n, const int *list, int var)
 {
@@ -120,4 +121,46 @@ bool expr_is_kept(const struct expr *e)
         is = expr_is_kept(e->args[i]);
     }
     return is;
+}
+
+static void see_risk(void *found, const struct expr *e)
+{
+    *(bool *)found |= e->kind == EXPR_SUBPLAN || e->kind == EXPR_DOMAIN || e->kind == EXPR_ARRAY ||
+                      (e->func != NULL && (e->func->routine_id != 0 || !call_cannot_fail(e)));
+    for (int i = 0; i < e->nargs; i++) {
+        see_risk(found, e->args[i]);
+    }
+}
+
+/* Whether computing the rows may raise an error, or have a side effect. */
+static bool is_risky(const struct rel *r)
+{
+    bool is = false;
+    for (; r != NULL && !is; r = r->left) {
+        is = r->kind == REL_CTE || r->kind == REL_LOCK || r->kind == REL_SERIES ||
+             is_risky(r->right);
+        for (int i = 0; i < r->naggs; i++) {
+            is |= r->aggs[i].func->routine_id != 0 || r->aggs[i].nargs > 1;
+        }
+        rel_exprs(r, see_risk, &is);
+    }
+    return is;
+}
+
+bool subquery_needs_guard(const struct query *q, const struct expr *e)
+{
+    bool needs = false;
+    if (e->kind == EXPR_SUBPLAN) {
+        const struct rel *all = q->subplans[e->index]->rel;
+        const struct rel *r = all;
+        while (r->kind == REL_PROJECT) {
+            r = r->left;
+        }
+        bool is_one_row = r->kind == REL_ONE || (r->kind == REL_AGG && r->ngroups + r->nsets == 0);
+        needs = (!is_one_row && e->subkind != SUBPLAN_EXISTS) || is_risky(all);
+    }
+    for (int i = 0; i < e->nargs && !needs; i++) {
+        needs = subquery_needs_guard(q, e->args[i]);
+    }
+    return needs;
 }

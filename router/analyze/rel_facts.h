@@ -23,4 +23,7 @@ bool expr_is_kept(const struct expr *e);
  * rows are computed anew each time that this node is opened. */
 bool cte_is_shared(const struct cte *c);
 
+/* Whether it has a subquery that may fail or have a side effect, and must not run unless a row needs it. */
+bool subquery_needs_guard(const struct query *q, const struct expr *e);
+
 #endif

@@ -25,7 +25,6 @@
 #include "catalog/collation.h"
 #include "analyze/expr/comparable.h"
 #include "analyze/rel_facts.h"
-#include "analyze/rights.h"
 #include "base/check.h"
 #include "catalog/system.h"
 #include "extremes.h"
@@ -320,47 +319,6 @@ static bool is_fixed_call(const struct push_check *c, const struct expr *e)
            !type_is_record(e->type) && !type_is_record(type_element(e->type));
 }
 
-static void see_risk(void *found, const struct expr *e)
-{
-    *(bool *)found |= e->kind == EXPR_SUBPLAN || e->kind == EXPR_DOMAIN || e->kind == EXPR_ARRAY ||
-                      (e->func != NULL && (e->func->routine_id != 0 || !call_cannot_fail(e)));
-    for (int i = 0; i < e->nargs; i++) {
-        see_risk(found, e->args[i]);
-    }
-}
-
-/* Whether computing the rows may raise an error, or have a side effect. */
-static bool is_risky(const struct rel *r)
-{
-    bool is = false;
-    for (; r != NULL && !is; r = r->left) {
-        is = r->kind == REL_CTE || r->kind == REL_LOCK || r->kind == REL_SERIES || is_risky(r->right);
-        for (int i = 0; i < r->naggs; i++) {
-            is |= r->aggs[i].func->routine_id != 0 || r->aggs[i].nargs > 1;
-        }
-        rel_exprs(r, see_risk, &is);
-    }
-    return is;
-}
-
-/* Whether it has a sub-select that must not run unless a row needs it. */
-static bool needs_guard(const struct query *q, const struct expr *e)
-{
-    bool needs = false;
-    if (e->kind == EXPR_SUBPLAN) {
-        const struct rel *all = q->subplans[e->index]->rel, *r = all;
-        while (r->kind == REL_PROJECT) {
-            r = r->left;
-        }
-        bool is_one_row = r->kind == REL_ONE || (r->kind == REL_AGG && r->ngroups + r->nsets == 0);
-        needs = (!is_one_row && e->subkind != SUBPLAN_EXISTS) || is_risky(all);
-    }
-    for (int i = 0; i < e->nargs && !needs; i++) {
-        needs = needs_guard(q, e->args[i]);
-    }
-    return needs;
-}
-
 static void push_walk(struct push_check *c, const struct expr *e)
 {
     if (is_fixed_call(c, e)) {
@@ -389,7 +347,7 @@ static void push_walk(struct push_check *c, const struct expr *e)
     }
     /* A sub-select would run before the scan, even if no row takes its branch. */
     for (int i = 1; (e->kind == EXPR_CASE || e->kind == EXPR_COALESCE) && i < e->nargs; i++) {
-        c->bad |= needs_guard(c->q, e->args[i]) && expr_has_kind(e, EXPR_COLUMN);
+        c->bad |= subquery_needs_guard(c->q, e->args[i]) && expr_has_kind(e, EXPR_COLUMN);
     }
     c->branches += e->kind != EXPR_CALL;
     for (int i = 0; i < e->nargs && !c->bad; i++) {
