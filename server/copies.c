@@ -50,9 +50,11 @@ static struct status *on_witness(struct fiber *f, struct rpc_context *ctx, const
 {
     struct node *n = handler_ctx;
     const Sherd__V1__WitnessRequest *q = request;
-    bool is_meant = q->cluster_id == n->identity.cluster_id && q->witness_id == n->identity.node_id;
+    if (q->cluster_id != n->identity.cluster_id || q->witness_id != n->identity.node_id) {
+        return status_new(DENIED, "this is not node %" PRIu64 " of that cluster", q->witness_id);
+    }
     Sherd__V1__WitnessReply *r =
-        is_meant && !n->is_stopping ? probe(f, n, q->node_id, q->nonce, ctx->arena) : NULL;
+        !n->is_stopping ? probe(f, n, q->node_id, q->nonce, ctx->arena) : NULL;
     if (r == NULL || n->is_stopping) {
         return status_new(NOT_FOUND, "this node has no record of node %" PRIu64, q->node_id);
     }
@@ -77,6 +79,7 @@ struct question {
     struct config_peer peer;
     struct fiber *fiber;            /* while it waits for the reply */
     Sherd__V1__WitnessReply *reply; /* or NULL */
+    bool has_no_record;             /* The peer is there, but may be starting itself. */
 };
 
 struct survey {
@@ -103,6 +106,7 @@ static void ask(struct fiber *f, void *arg)
         grpc_unary_call(f, n->loop, x->peer.host, x->peer.grpc_port, WITNESS_METHOD, &q.base,
                         &sherd__v1__witness_reply__descriptor, s->arena, (void **)&x->reply);
     x->fiber = NULL;
+    x->has_no_record = status_is(st, STATUS_NOT_FOUND);
     if (status_consume(st) || x->reply->process != n->process) {
         return;
     }
@@ -188,13 +192,17 @@ static bool is_elsewhere(const struct node *n, const Sherd__V1__WitnessReply *r)
     return strcmp(r->host, n->config->host) != 0 || r->grpc_port != n->config->grpc_port;
 }
 
+/* A peer that is starting at a new address counts too. Otherwise both would wait for each other. */
 static bool have_all_answered(const struct survey *s)
 {
     const struct identity *id = &s->node->identity;
     for (int i = 0; i < id->peer_count; i++) {
+        const struct identity_peer *known = &id->peers[i];
         bool has_answered = false;
         for (const struct question *x = s->questions; x < s->questions + s->count; x++) {
-            has_answered |= x->reply != NULL && x->peer.node_id == id->peers[i].node_id;
+            bool is_moving = x->has_no_record && (strcmp(x->peer.host, known->host) != 0 ||
+                                                  x->peer.grpc_port != known->grpc_port);
+            has_answered |= x->peer.node_id == known->node_id && (x->reply != NULL || is_moving);
         }
         if (!has_answered) {
             return false;
@@ -247,8 +255,26 @@ struct status *copies_check_start(struct fiber *f, struct node *n)
     return fiber_check(f);
 }
 
+static bool count_node(void *count, struct slice key, struct slice value, uint64_t revision)
+{
+    (void)key;
+    (void)revision;
+    SCOPED_ARENA(a);
+    Sherd__V1__NodeDesc *d = NULL;
+    if (status_consume(pb_unpack(&sherd__v1__node_desc__descriptor, a, value, (void **)&d)) ||
+        d->state != SHERD__V1__NODE_STATE__NODE_GONE) {
+        (*(size_t *)count)++;
+    }
+    return true;
+}
+
 struct status *copies_check_registration(struct fiber *f, struct node *n)
 {
+    size_t count = 0;
+    meta_scan(n->meta, slice_str("node/"), count_node, &count);
+    if (count == 1) { /* A copy of the only node is a separate cluster, and cannot replace it. */
+        return NULL;
+    }
     SCOPED_ARENA(a);
     const Sherd__V1__WitnessReply *r = probe(f, n, n->identity.node_id, n->identity.nonce, a);
     if (r == NULL || r->process == n->process) {

@@ -122,16 +122,38 @@ def moved(c):
     add_row(c, 1)
 
 
-def all_moved(c):
-    """Two nodes come back at new addresses, and the third follows later."""
-    c.kill(1, 2, 3)
+def move(c, *numbers):
+    """Each node n becomes server n + 3."""
+    c.kill(*numbers)
     initial = c[1].values["cluster.initial"]
-    for n in 1, 2, 3:
+    for n in numbers:
         shutil.move(c[n].data, c.add(n + 3, {"node.id": n}).data)
         for port in "grpc", "raft":
             initial = initial.replace(str(c[n].ports[port]), str(c[n + 3].ports[port]))
-    for n in 4, 5, 6:
-        c[n].values["cluster.initial"] = initial
+    for n in numbers:
+        c[n + 3].values["cluster.initial"] = initial
+
+
+def majority_moved(c):
+    """Node 1 keeps running, but cannot confirm either move."""
+    move(c, 2, 3)
+    c.start(5, 6)
+    add_row(c, 5)
+
+
+def only_node(c):
+    """The copy is a separate cluster."""
+    move(c, 1)
+    shutil.copytree(c[4].data, c[1].data, ignore=shutil.ignore_patterns("ballast"))
+    for n in 1, 4:
+        c[n].start(PATIENCE_S)
+        add_row(c, n)
+    expect(all(query(c.connect(n), "TABLE t") == [(n,)] for n in (1, 4)), "the clusters share rows")
+
+
+def all_moved(c):
+    """Two nodes come back at new addresses, and the third follows later."""
+    move(c, 1, 2, 3)
     c.start(4, 5)
     c.start(6)
     c[4].stop()
@@ -140,15 +162,15 @@ def all_moved(c):
 
 def run(case):
     with contextlib.ExitStack() as stack:
-        c = Nodes(stack, 3)
+        c = Nodes(stack, 1 if case is only_node else 3)
         query(c.connect(1), "CREATE TABLE t (id int PRIMARY KEY)")
         c.await_equal()
         case(c)
 
 
 def main():
-    every = [moved, running, stale_while_cut_off, current_while_cut_off, minority, all_moved]
-    chosen = [x for x in every if x.__name__ in sys.argv] or (every if "--long" in sys.argv else [moved])
+    every = [moved, running, stale_while_cut_off, current_while_cut_off, minority, majority_moved, only_node, all_moved]
+    chosen = [x for x in every if x.__name__ in sys.argv] or (every if "--long" in sys.argv else [moved, only_node])
     return run_cases([(x.__name__, lambda x=x: run(x)) for x in chosen])
 
 
