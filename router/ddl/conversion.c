@@ -16,6 +16,7 @@
 #include "table/alter.h"
 
 #include "analyze/view.h"
+#include "base/failpoint.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/scoped.h"
@@ -23,6 +24,7 @@
 #include "catalog/mentions.h"
 #include "catalog/site.h"
 #include "print/print.h"
+#include "router/suspects.h"
 #include "router_internal.h"
 
 enum { RETRY_MS = 1000 };
@@ -255,6 +257,19 @@ static struct status *convert_descriptor(struct fiber *f, struct router *r, uint
     return NULL;
 }
 
+/* Every node analyzes these definitions when it starts. */
+static struct status *convert_unless_blocked(struct fiber *f, struct router *r, uint32_t id)
+{
+    SCOPED_BUF(text);
+    buf_printf(&text, "the conversion of the definitions of object %u", id);
+    struct suspect_step step;
+    TRY(suspect_step_begin((UINT64_C(1) << 63) | id, buf_slice(&text), &step));
+    failpoint_crash(FP_JOB_RUN, id);
+    struct status *st = convert_descriptor(f, r, id);
+    suspect_step_end(step);
+    return st;
+}
+
 static struct status *see_candidate(void *ctx, const struct definition *def)
 {
     bool is_serial = def->owner.class == OBJECT_DEFAULT &&
@@ -290,7 +305,7 @@ static void convert_listed(struct fiber *f, struct router *r, struct buf *ids)
     size_t kept = 0;
     for (size_t at = 0; at < ids->len && !r->is_closing; at += sizeof(uint32_t)) {
         uint32_t id = get_u32(ids->data + at);
-        struct status *st = convert_descriptor(f, r, id);
+        struct status *st = convert_unless_blocked(f, r, id);
         if (st != NULL && !status_is(st, STATUS_CONFLICT)) {
             LOGW("ddl", "the definitions of object %u could not be converted: %s", id, st->message);
         }

@@ -17,6 +17,7 @@
 #include "batch.h"
 #include "catalog/site.h"
 #include "frontend_limits.h"
+#include "session/retry/blocked.h"
 #include "sql/long_value.h"
 #include "wal_sender.h"
 
@@ -796,6 +797,7 @@ static struct status *call_function(struct fiber *f, struct conn *c, struct slic
         return status_sql(NOT_FOUND, "42883", "function with OID %u does not exist", oid);
     }
     TRY(check_callable(func));
+    TRY(blocked_enter_call(c->session, func->name));
     TRY(arena_reserve(a, body.len));
     struct datum *args = ARENA_ARRAY(a, struct datum, func->nargs + 1);
     TRY(read_arguments(&r, a, c, func, args));

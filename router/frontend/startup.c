@@ -22,6 +22,7 @@
 #include "decoding/command_parse.h"
 #include "frontend_limits.h"
 #include "oauth_bearer.h"
+#include "session/retry/blocked.h"
 #include "wal_sender.h"
 
 #include <strings.h>
@@ -160,7 +161,8 @@ static struct status *apply_options(struct session *s, const char *options)
         for (char *q = setting; q < equal; q++) {
             *q = *q == '-' ? '_' : *q;
         }
-        st = session_set(s, slice_str(setting), slice_str(equal + 1));
+        st = blocked_enter_setting(s, setting, equal + 1);
+        st = st != NULL ? st : session_set(s, slice_str(setting), slice_str(equal + 1));
     }
     if (st == NULL && want_value) {
         st = status_sql(INVALID, "42601", "-c requires a value");
@@ -174,6 +176,7 @@ static struct status *apply_options(struct session *s, const char *options)
  * holds. */
 static struct status *apply_setting(struct conn *c, const char *name, const char *value)
 {
+    TRY(blocked_enter_setting(c->session, name, value));
     struct status *st = session_set(c->session, slice_str(name), slice_str(value));
     if (status_is(st, STATUS_UNSUPPORTED) && strcasecmp(name, "timezone") == 0) {
         status_free(c->startup->warning);

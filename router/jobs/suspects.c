@@ -89,6 +89,23 @@ uint64_t suspect_key(const struct suspect *x)
     return x->is_commit ? ~x->key : x->key;
 }
 
+struct status *suspect_step_begin(uint64_t key, struct slice text, struct suspect_step *out)
+{
+    struct blame caller = blame_current();
+    struct blame blame = {caller.statement != 0 ? caller.statement : caller.job, key};
+    TRY(blocklist_check(blame));
+    out->suspect = suspect_create(NULL);
+    suspect_set(out->suspect, key, "", "", text);
+    out->former = blame_set(blame);
+    return NULL;
+}
+
+void suspect_step_end(struct suspect_step step)
+{
+    (void)blame_set(step.former);
+    suspect_destroy(step.suspect);
+}
+
 static void describe(const struct suspect *x, struct blocked *entry)
 {
     SCOPED_BUF(text);

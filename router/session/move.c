@@ -9,6 +9,7 @@
 
 #include "peers.h"
 #include "router_shared.h"
+#include "session/retry/blocked.h"
 #include "session/tenant/tenant.h"
 #include "ties.h"
 
@@ -97,6 +98,7 @@ void session_arrive(struct session *s, struct router *r)
 /* No statement runs, so no timeout would end a wait for the catalog. Each use confirms the names. */
 static struct status *plan_again(struct fiber *f, struct session *s, struct prepared *p)
 {
+    TRY(p->is_inner ? NULL : session_enter_prepared(s, p));
     struct catalog *c = session_catalog(s);
     struct plan *plan = NULL;
     bool looked_up = false;
@@ -113,6 +115,7 @@ void session_settle(struct fiber *f, struct session *s)
     meta_catch_up(s->router->meta);
     for (struct prepared *p = s->prepared; p != NULL && !fiber_is_cancelled(f); p = p->hh.next) {
         status_free(p->stub != NULL ? plan_again(f, s, p) : NULL);
+        blocked_resume(s);
     }
     s->txn_now_us = now_us;
 }

@@ -209,8 +209,11 @@ void session_close(struct fiber *f, struct session *s)
     bool has_lost_work = s->slots != NULL && (s->ended != NULL || s->router->is_closing ||
                                               session_has_written(s));
     trail_logout(s);
+    struct blame caller = blame_current();
+    blocked_resume(s);
     portals_free_all(s);
     session_drop_txn(f, s);
+    (void)blame_set(caller);
     xid_forget(s);
     settle_polls(f, s, has_lost_work, POLL_ROLLBACK);
     session_hooks(s)->end_slots(f, s);

@@ -141,6 +141,8 @@ void session_work_begin(struct fiber *f, struct session *s)
     s->text = slice_make(NULL, 0);
     if (s->state == STATE_PIPE && s->suspect != NULL) { /* A Sync commits for the last statement. */
         (void)blame_set((struct blame){.statement = suspect_key(s->suspect)});
+    } else {
+        blocked_resume(s);
     }
 }
 

@@ -144,17 +144,13 @@ struct status *automatic_has_writer(struct fiber *f, struct router *r, uint32_t 
 static struct status *run_blamed(struct fiber *f, struct stats *s, struct analysis *job)
 {
     uint32_t table = job->table->id;
-    struct blame blame = {blame_current().statement, ~(uint64_t)table};
-    TRY(blocklist_check(blame));
     SCOPED_BUF(text);
     buf_printf(&text, "the automatic ANALYZE of table %u", table);
-    struct suspect *suspect = suspect_create(NULL);
-    suspect_set(suspect, blame.job, "", "", buf_slice(&text));
-    struct blame former = blame_set(blame);
+    struct suspect_step step;
+    TRY(suspect_step_begin(~(uint64_t)table, buf_slice(&text), &step));
     failpoint_crash(FP_JOB_RUN, table);
     struct status *st = analysis_run(f, s, job);
-    (void)blame_set(former);
-    suspect_destroy(suspect);
+    suspect_step_end(step);
     return st;
 }
 

@@ -35,6 +35,7 @@
 #include "analyze/key_element.h"
 #include "base/buggify.h"
 #include "base/check.h"
+#include "base/failpoint.h"
 #include "base/log.h"
 #include "ddl/access/permit.h"
 #include "ddl/outlook.h"
@@ -254,16 +255,13 @@ static struct status *let_write(struct ddl *d, const Sherd__V1__JobDesc *job, ui
 static struct status *fill_unless_blocked(struct ddl *d, const Sherd__V1__JobDesc *job,
                                           const Sherd__V1__TableDesc *t)
 {
-    struct blame blame = {blame_current().statement, job->id};
-    TRY(blocklist_check(blame));
-    struct suspect *suspect = suspect_create(NULL);
-    suspect_set(suspect, blame.job, "", "", slice_str("the build of an index"));
-    struct blame former = blame_set(blame);
+    struct suspect_step step;
+    TRY(suspect_step_begin(job->id, slice_str("the build of an index"), &step));
+    failpoint_crash(FP_JOB_RUN, index_of(t, job->schema->index_id)->replaces_oid);
     struct cpu_share own = fiber_set_share(d->f, tenant_background(fiber_share(d->f)));
     struct status *st = backfill(d, t, &job->schema->index_id, 1, NULL);
     (void)fiber_set_share(d->f, own);
-    (void)blame_set(former);
-    suspect_destroy(suspect);
+    suspect_step_end(step);
     return st;
 }
 

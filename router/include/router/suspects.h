@@ -24,6 +24,17 @@ void suspect_set(struct suspect *x, uint64_t key, const char *role, const char *
 uint64_t suspect_commit(struct suspect *x);
 uint64_t suspect_key(const struct suspect *x);
 
+/* A part of a statement or job that is blocked under a key of its own, because other nodes would repeat it. */
+struct suspect_step {
+    struct suspect *suspect;
+    struct blame former;
+};
+
+/* Fails if the step is blocked. Otherwise a crash blocks both it and its caller, until suspect_step_end(). */
+struct status *suspect_step_begin(uint64_t key, struct slice text,
+                                  struct suspect_step *out) STATUS_MUST_CHECK;
+void suspect_step_end(struct suspect_step step);
+
 /* Fills in the text of the entry if a suspect of this process has its key. Constants are left out. */
 void suspects_describe(struct blocked *entry);
 

@@ -3,7 +3,6 @@
  * watched, tried again and replayed like any statement.
  */
 #include "session/session_internal.h"
-#include "session/retry/blocked.h"
 
 #include "base/scoped.h"
 
@@ -60,8 +59,7 @@ struct status *session_call_function(struct fiber *f, struct session *s,
     meta_catch_up(s->router->meta);
     execute_enter(f, s, sink);
     execute_shows(s, sql.data, sql.len);
-    struct status *st = blocked_enter(s, c.sql);
-    st = execute_leave(f, s, st != NULL ? st : call_run(f, s, &c, sink));
+    struct status *st = execute_leave(f, s, call_run(f, s, &c, sink));
     s->text = slice_make(NULL, 0);
     return st;
 }

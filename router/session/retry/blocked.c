@@ -57,17 +57,41 @@ static uint64_t key_of(const struct session *s, struct slice sql)
     return key < KEY_LEAST ? KEY_LEAST : key;
 }
 
+void blocked_resume(struct session *s)
+{
+    if (s->suspect != NULL) {
+        uint64_t key = s->txn != NULL ? suspect_key(s->suspect) : 0;
+        (void)blame_set((struct blame){.statement = blocklist_has(key) ? 0 : key});
+    }
+}
+
+/* The server's own SQL counts as a part of the statement or job that runs it. Its own key would not stop a
+ * retry: each RESTORE, for example, works in a new database. */
+static bool works_for_caller(const struct session *s)
+{
+    struct blame caller = blame_current();
+    return internal_is_fixed(s) && internal_subject(s) == 0 &&
+           (caller.statement != 0 || caller.job != 0);
+}
+
 static struct status *enter(struct session *s, uint64_t key, struct slice sql)
 {
     if (s->inner.depth > 0 || s->seal != NULL) {
         return NULL;
     }
     if (s->suspect == NULL) {
+        if (works_for_caller(s)) {
+            return NULL;
+        }
         s->suspect = suspect_create(redact);
     }
-    if (key < KEY_LEAST) { /* again.c refuses a COMMIT, so that it still ends its transaction. */
-        bool commits = key == KEY_OF_COMMIT && s->txn != NULL;
-        (void)blame_set((struct blame){.statement = commits ? suspect_commit(s->suspect) : 0});
+    if (key == KEY_OF_COMMIT && s->txn != NULL) {
+        /* again.c refuses a COMMIT, so that it still ends its transaction. */
+        (void)blame_set((struct blame){.statement = suspect_commit(s->suspect)});
+        return NULL;
+    }
+    if (key < KEY_LEAST) {
+        blocked_resume(s);
         return NULL;
     }
     uint64_t subject = internal_subject(s);
@@ -85,6 +109,21 @@ static struct status *enter(struct session *s, uint64_t key, struct slice sql)
 struct status *blocked_enter(struct session *s, struct slice sql)
 {
     return enter(s, key_of(s, sql), sql);
+}
+
+struct status *blocked_enter_call(struct session *s, const char *function)
+{
+    SCOPED_BUF(sql);
+    buf_printf(&sql, "SELECT pg_catalog.\"%s\"(...)", function);
+    return blocked_enter(s, buf_slice(&sql));
+}
+
+struct status *blocked_enter_setting(struct session *s, const char *name, const char *value)
+{
+    SCOPED_BUF(sql);
+    buf_printf(&sql, "SET %s", name);
+    uint64_t key = XXH3_64bits_withSeed(value, strlen(value), key_of(s, buf_slice(&sql)));
+    return enter(s, key, buf_slice(&sql));
 }
 
 struct status *session_enter_prepared(struct session *s, struct prepared *p)

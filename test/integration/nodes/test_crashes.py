@@ -301,6 +301,90 @@ def statistics(c):
     c.has_lost(1)
 
 
+def vector_training(c):
+    """Each training builds its index in a new job, so the training itself has to be blocked."""
+    conn, before = c.connect(1), crashes(c)
+    query(conn, """CREATE EXTENSION vector; CREATE TABLE t (id int PRIMARY KEY, v vector(2)) WITH (autovacuum_enabled = off);
+                   CREATE INDEX i ON t USING ivfflat (v)""")
+    query(conn, "INSERT INTO t SELECT g, ARRAY[g, g % 70] FROM generate_series(1, 12000) g")
+    (oid,), = query(conn, "SELECT 'i'::regclass::oid")
+    c.plant(f"job.run=crash:{oid}")
+    with contextlib.suppress(psycopg2.OperationalError):  # The crash may overtake the reply.
+        query(conn, "ALTER TABLE t RESET (autovacuum_enabled)")
+        query(conn, "ANALYZE t")
+    await_that(lambda: len(c.up()) < 3, "the crash", PATIENCE_S)
+    c.shows("vector_training job")
+    expect(crashes(c) == before + 1, "a second node has crashed")
+
+
+def definitions(c):
+    """Each node analyzes stored expressions when it starts."""
+    (table,), = query(c.connect(1), "CREATE TABLE t (v text DEFAULT 'a'); SELECT 't'::regclass::oid")
+    c.plant(f"job.run=crash:{table}")
+    c.kill(3)
+    c[3].spawn()
+    await_that(lambda: f"object {table}" in c.log(1), "the report of the crash", PATIENCE_S)
+    c.shows(f"the definitions of object {table}")
+    before = c.log(2).count("FATAL: SIGSEGV")
+    c.kill(2, 3)
+    c.start(2, 3)
+    await_that(lambda: any("converted: this job is blocked" in x.read_text() for x in pathlib.Path(c[2].dir, "log").glob("*.log")),
+               "node 2 skips the table", PATIENCE_S)
+    expect(c.log(2).count("FATAL: SIGSEGV") == before, "a second node has crashed")
+
+
+def restored_column(c):
+    """RESTORE recomputes the column with an UPDATE, each time in a new database."""
+    conn, url = c.connect(1), f"file://{c[1].dir}/column"
+    query(conn, """CREATE TABLE words AS SELECT 'ab' AS v;
+                   CREATE FUNCTION f(r regclass) RETURNS text IMMUTABLE LANGUAGE plpgsql AS
+                       'BEGIN RETURN (SELECT reverse(max(v)) FROM public.words); END';
+                   CREATE TABLE t (r regclass, g text GENERATED ALWAYS AS (f(r)) STORED); INSERT INTO t VALUES ('t')""")
+    query(conn, f"BACKUP DATABASE restored_column TO '{url}'")
+    c.plant(REVERSE)
+    blocks_only(c, f"RESTORE DATABASE restored_column AS again FROM '{url}'")
+    c.start(1)
+    c.plant("")
+    query(c.connect(2), "SELECT sherd_unblock(%s)", [re.search("[0-9a-f]{16}", c.shows("backup job"))[0]])
+    await_that(lambda: not query(c.connect(2), "SELECT 1 FROM sherd_jobs WHERE kind = 'restore'"), "the job ends", PATIENCE_S)
+
+
+def savepoint(c):
+    """The leader is lost, so ROLLBACK TO runs the transaction's statements again."""
+    c.table(3)
+    conn, sql = c.connect(1), "UPDATE t SET v = 'b' WHERE id = 2"
+    for step in "BEGIN", "INSERT INTO t SELECT g, reverse(g::text) FROM generate_series(101, 102) g", "SAVEPOINT s", sql, "TABLE t":
+        query(conn, step)
+    c.kill(3)
+    c.start(3)
+    c.plant(REVERSE)
+    failure(conn, "ROLLBACK TO s")
+    c.has_lost(1)
+    other = c.connect(2)
+    query(other, "BEGIN; UPDATE t SET v = 'c' WHERE id = 3; SAVEPOINT s")
+    refused(other, "TABLE t")
+    query(other, "ROLLBACK TO s")
+    query(other, "COMMIT")
+
+
+def login_setting(c):
+    name = "app." + "x" * 57
+
+    def login(n, value):
+        try:
+            psycopg2.connect(host="127.0.0.1", port=c[n].ports["sql"], user="sherd", dbname=c.database,
+                             options=f"-c {name}={value}").close()
+        except psycopg2.OperationalError as e:
+            return str(e)
+        return ""
+    c.plant(f"session.text=crash:{len('SET ' + name)}")
+    login(1, SECRET)
+    expect_text(login(2, SECRET), "is blocked")
+    c.has_lost(1)
+    c.plant("")
+    expect(login(2, "other") == "", "another value is refused")
+
+
 def index(c):
     """The router that adopts the job removes the index."""
     c.table(3)
@@ -461,7 +545,8 @@ def main():
     resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
     short = [parallel_function, shard, prepared_function, parallel_read]
     every = [*short, parallel_write, all_nodes, router, commit, argument, script, leading_commit, index, no_majority,
-             write, forwarded, job, renamed_owner, row_ttl, subscription, killed, stream, statistics, certificates]
+             write, forwarded, job, renamed_owner, row_ttl, subscription, killed, stream, statistics,
+             vector_training, definitions, restored_column, savepoint, login_setting, certificates]
     chosen = [x for x in every if x.__name__ in sys.argv] or (every if "--long" in sys.argv else short)
     with contextlib.ExitStack() as stack:
         c = Planted(stack, 3)

@@ -9,6 +9,7 @@
 #include "decoding/command_parse.h"
 #include "router/forward.h"
 #include "router/router.h"
+#include "session/retry/blocked.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -606,6 +607,21 @@ struct status *session_enter_prepared(struct session *s, struct prepared *p)
 {
     (void)s;
     (void)p;
+    return NULL;
+}
+
+struct status *blocked_enter_call(struct session *s, const char *function)
+{
+    (void)s;
+    (void)function;
+    return NULL;
+}
+
+struct status *blocked_enter_setting(struct session *s, const char *name, const char *value)
+{
+    (void)s;
+    (void)name;
+    (void)value;
     return NULL;
 }
 
