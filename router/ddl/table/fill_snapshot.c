@@ -2,6 +2,7 @@
 #include "fill_snapshot.h"
 
 #include "alter.h"
+#include "analyze/strict_sql.h"
 #include "base/scoped.h"
 #include "base/turn.h"
 #include "catalog/inherit.h"
@@ -10,9 +11,8 @@
 #include "ddl/rows.h"
 #include "plan/append.h"
 #include "plan/pnode.h"
+#include "schema/table_changes.h"
 #include "schema/table_versions.h"
-
-#include <stdlib.h>
 
 #define AT_PRESENT 0
 
@@ -20,6 +20,11 @@ struct fill_check {
     struct ddl *d;
     struct plan *plan;
     struct snapshot_history history;
+    const Sherd__V1__TableDesc *doubtful; /* Its newer data may be new, or moved by a change. */
+    struct {
+        uint32_t *v;
+        int n, cap;
+    } compared; /* ids of the tables that find_receiver() has scanned */
 };
 
 /* ---- what a table contains at a timestamp ---- */
@@ -189,71 +194,14 @@ static struct status *lacks_values(struct fill_check *x, struct table_versions a
             TRY(summarize(x, t, at, true, &filled));
             summarized_at = at;
         }
-        *out = (is_blank && filled.has_value[i]) || (is_newly_required && seen.has_null[i]);
+        bool is_filled = is_blank && filled.has_value[i];
+        x->doubtful = is_filled && old == NULL ? t : x->doubtful;
+        *out = (is_filled && old != NULL) || (is_newly_required && seen.has_null[i]);
     }
     return NULL;
 }
 
-/* ---- tables that may have received the rows of a removed child ---- */
-
-static struct status *check_receiver(struct fill_check *x, const Sherd__V1__TableDesc *t,
-                                     uint64_t at, bool only_if_empty)
-{
-    if (t == NULL || table_is_partitioned(t) || schema_is_new(x->d->schema, t->id)) {
-        return NULL;
-    }
-    struct table_summary seen, later;
-    TRY(summarize(x, t, x->history.snapshot, false, &seen));
-    if (only_if_empty && seen.has_rows) {
-        return NULL;
-    }
-    TRY(summarize(x, t, at, false, &later));
-    return later.has_rows && later.keys_hash != seen.keys_hash ? refuse(x, t) : NULL;
-}
-
-/* Without the removed bounds, any heir, default partition or new partition may be a receiver. */
-static struct status *check_any_receiver(struct fill_check *x, const Sherd__V1__TableDesc *t,
-                                         uint64_t at)
-{
-    int n = 0;
-    const Sherd__V1__TableDesc **below = table_and_below(x->d->catalog, x->history.arena, t, &n);
-    for (int i = 0; i < n; i++) {
-        bool has_fixed_bounds = table_is_partitioned(t);
-        for (const Sherd__V1__TableDesc *p = below[i]; has_fixed_bounds && p->id != t->id;
-             p = partition_parent(x->d->catalog, p)) {
-            has_fixed_bounds = !p->partition_bound->is_default;
-        }
-        TRY(check_receiver(x, below[i], at, has_fixed_bounds));
-    }
-    return NULL;
-}
-
-/* `rest` is the parent with only those partitions of the snapshot that it still has. */
-static struct status *check_receivers_of(struct fill_check *x, const Sherd__V1__TableDesc *rest,
-                                         uint32_t removed_id)
-{
-    struct ddl *d = x->d;
-    struct table_versions all;
-    Sherd__V1__TableDesc removed = {.id = removed_id, .changed_at = UINT64_MAX};
-    TRY(table_versions_read(&x->history, &removed, &all));
-    const char *bounds = NULL;
-    if (all.v[0]->parent_id == rest->id) {
-        TRY(bound_condition(&d->x->env, d->a, rest, all.v[0]->partition_bound, &bounds));
-    }
-    for (uint32_t id = 0;;) {
-        bool is_found = false;
-        char *next = NULL;
-        const char *sql = arena_printf(
-            d->a, "SELECT tableoid FROM %s WHERE (%s) AND tableoid > '%u' ORDER BY 1 LIMIT 1",
-            table_ref(d, rest), bounds != NULL ? bounds : "true", id);
-        TRY(query_first_key(d, NULL, sql, &is_found, &next));
-        if (!is_found) {
-            return NULL;
-        }
-        id = (uint32_t)strtoul(next, NULL, 10);
-        TRY(check_receiver(x, catalog_table_by_id(d->catalog, id), AT_PRESENT, false));
-    }
-}
+/* ---- tables that may have received the rows of a removed one ---- */
 
 static bool has_id(const uint32_t *ids, size_t n, uint32_t id)
 {
@@ -265,28 +213,51 @@ static bool has_id(const uint32_t *ids, size_t n, uint32_t id)
     return false;
 }
 
-static struct status *check_removed_children(struct fill_check *x, const Sherd__V1__TableDesc *old,
-                                             const Sherd__V1__TableDesc *t)
+/* A partition can take another one's rows only as the default, or with new bounds. */
+static bool may_receive(const struct fill_check *x, const Sherd__V1__TableDesc *root,
+                        const Sherd__V1__TableDesc *t)
 {
-    for (size_t i = 0; i < old->n_heirs; i++) {
-        if (!has_id(t->heirs, t->n_heirs, old->heirs[i])) {
-            return check_any_receiver(x, t, AT_PRESENT);
-        }
+    bool may = !table_is_partitioned(root);
+    for (; !may && t->id != root->id; t = partition_parent(x->d->catalog, t)) {
+        may = t->partition_bound->is_default || table_form_stamp(t) - 1 > x->history.snapshot;
     }
-    Sherd__V1__TableDesc rest = *t;
-    rest.partitions = ARENA_ARRAY(x->history.arena, uint32_t, old->n_partitions + 1);
-    rest.n_partitions = 0;
-    for (size_t i = 0; i < old->n_partitions; i++) {
-        if (has_id(t->partitions, t->n_partitions, old->partitions[i])) {
-            rest.partitions[rest.n_partitions++] = old->partitions[i];
-        }
+    return may;
+}
+
+static struct status *find_receiver(struct fill_check *x, const Sherd__V1__TableDesc *root,
+                                    uint64_t at)
+{
+    while (root->n_inherits > 0 && is_only_read_through_parent(x->plan, root)) {
+        root = catalog_table_by_id(x->d->catalog, root->inherits[0]);
     }
-    for (size_t i = 0; i < old->n_partitions; i++) {
-        if (!has_id(rest.partitions, rest.n_partitions, old->partitions[i])) {
-            TRY(check_receivers_of(x, &rest, old->partitions[i]));
+    int n = 0;
+    const Sherd__V1__TableDesc **below = table_and_below(x->d->catalog, x->history.arena, root, &n);
+    for (int i = 0; i < n && x->doubtful == NULL; i++) {
+        const Sherd__V1__TableDesc *t = below[i];
+        if (table_is_partitioned(t) || t->n_indexes == 0 || schema_is_new(x->d->schema, t->id) ||
+            !may_receive(x, root, t) || has_id(x->compared.v, (size_t)x->compared.n, t->id)) {
+            continue;
         }
+        TRY(ARENA_ROOM(x->history.arena, &x->compared));
+        x->compared.v[x->compared.n++] = t->id;
+        struct table_summary seen, later;
+        TRY(summarize(x, t, x->history.snapshot, false, &seen));
+        TRY(summarize(x, t, at, false, &later));
+        x->doubtful = later.has_rows && later.keys_hash != seen.keys_hash ? t : NULL;
     }
     return NULL;
+}
+
+static bool has_lost_child(const Sherd__V1__TableDesc *old, const Sherd__V1__TableDesc *t)
+{
+    bool has = false;
+    for (size_t i = 0; i < old->n_heirs; i++) {
+        has |= !has_id(t->heirs, t->n_heirs, old->heirs[i]);
+    }
+    for (size_t i = 0; i < old->n_partitions; i++) {
+        has |= !has_id(t->partitions, t->n_partitions, old->partitions[i]);
+    }
+    return has;
 }
 
 /* ---- the tables of a plan ---- */
@@ -301,16 +272,15 @@ static struct status *check_table(struct fill_check *x, const Sherd__V1__TableDe
     /* The descriptor of the snapshot, unless the table is new or the history has lost it. */
     const Sherd__V1__TableDesc *old =
         readable_from(all.v[0]) <= x->history.snapshot ? all.v[0] : NULL;
-    if (old != NULL) {
-        TRY(check_removed_children(x, old, t));
-    } else if (t->n_partitions + t->n_heirs > 0) {
-        TRY(check_any_receiver(x, t, all.is_new ? readable_from(t) : AT_PRESENT));
+    if (old == NULL || has_lost_child(old, t)) {
+        TRY(find_receiver(x, t, all.is_new ? readable_from(t) : AT_PRESENT));
     }
     if (table_is_partitioned(t) || t->n_indexes == 0) {
         return NULL;
     }
     bool lacks_data = t->indexes[0]->usable_from > x->history.snapshot; /* It was rewritten. */
-    if (!lacks_data && (old == NULL || old->materialized != t->materialized)) {
+    if (!lacks_data && t->materialized != 0 &&
+        (old == NULL || old->materialized != t->materialized)) {
         TRY(lacks_rows(x, t, &lacks_data));
     }
     if (!lacks_data) {
@@ -319,12 +289,28 @@ static struct status *check_table(struct fill_check *x, const Sherd__V1__TableDe
     return lacks_data ? refuse(x, t) : NULL;
 }
 
+/* Under sherd.strict_sql the error is 40001, because a retry succeeds. */
+static struct status *warn(struct ddl *d, const Sherd__V1__TableDesc *t)
+{
+    struct status *warning = status_hint(
+        status_sql(
+            INVALID, "01000",
+            "the result lacks any data that a schema change has moved into table \"%s\" after "
+            "the transaction's snapshot",
+            t->name),
+        "If data was moved, run the statement again in a new transaction.");
+    bool is_strict = status_consume(warn_unless_strict(&d->x->env, warning));
+    return is_strict ? table_changed_after_snapshot(t) : NULL;
+}
+
 struct status *fill_snapshot_check(struct ddl *d, struct plan *p)
 {
     SCOPED_ARENA(a);
     struct txn *txn = d->x->txn;
     struct fill_check x = {
-        d, p, {.f = d->f, .router = d->router, .arena = a, .snapshot = txn_start(txn)}};
+        .d = d,
+        .plan = p,
+        .history = {.f = d->f, .router = d->router, .arena = a, .snapshot = txn_start(txn)}};
     const struct plan_dep *deps = NULL;
     for (int i = 0, n = plan_deps(p, &deps); i < n; i++) {
         const Sherd__V1__TableDesc *t = catalog_table_by_id(d->catalog, deps[i].id);
@@ -339,5 +325,5 @@ struct status *fill_snapshot_check(struct ddl *d, struct plan *p)
             TRY(stray_rows_check(d->f, &d->x->env, txn, d->schema, t));
         }
     }
-    return NULL;
+    return x.doubtful != NULL ? warn(d, x.doubtful) : NULL;
 }

@@ -1,7 +1,8 @@
 /*
  * At REPEATABLE READ, CREATE TABLE AS and REFRESH read the rows of the snapshot through the present
- * definitions, as in PostgreSQL. They fail only where a schema change has put data that the snapshot
- * lacks: in a table or a column that it has filled, or in a partition with the rows of a removed one.
+ * definitions, as in PostgreSQL. They fail where a schema change has rewritten a table or filled a
+ * column that they read. They warn where newer data may be either moved or new, as in a table that has
+ * replaced another one.
  *
  * The rows decide that. The catalog history, if it reaches back to the snapshot, says where to look.
  */
