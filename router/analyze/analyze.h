@@ -126,7 +126,17 @@ struct analyzer {
     size_t margin;   /* bytes that must be left in the arena; 0 = its owner's care */
     /* Expressions of descriptors: columns of this table by ordinal. */
     const Sherd__V1__TableDesc *table_expr;
+    bool implies_calls; /* see IMPLIED() */
 };
+
+/* Runs a step that builds other syntax, such as a subscript, from built-in operators and casts. These
+ * need no EXECUTE. Any SQL text that the step reaches ends the exemption. */
+#define IMPLIED(z, step) ((z)->implies_calls = true, implied_end((z), (step)))
+static inline struct status *implied_end(struct analyzer *z, struct status *st)
+{
+    z->implies_calls = false;
+    return st;
+}
 
 /* ---- parse.c ---- */
 struct slice parsed_sql(const struct parsed *p); /* NUL-terminated */
@@ -248,6 +258,9 @@ struct status *analyze_sublink_column(struct analyzer *z, struct scope *sc,
 /* Operator call with casts of its arguments; left NULL: prefix. */
 struct status *make_op(struct analyzer *z, const char *op, struct expr *left, struct expr *right,
                        int location, struct expr **out) STATUS_MUST_CHECK;
+/* A call of a built-in function that the user has named. Those of make_call() need no EXECUTE. */
+struct status *make_named_call(struct analyzer *z, const char *name, struct expr *arg,
+                               struct expr **out) STATUS_MUST_CHECK;
 struct status *make_call(struct analyzer *z, const char *name, int nargs, struct expr **args,
                          int location, struct expr **out) STATUS_MUST_CHECK;
 /* Row values: op over two lists of equal length. */

@@ -633,7 +633,7 @@ static struct status *key_is_current(struct analyzer *z, const struct expr *curs
     args[2] = expr_const(z->a, TYPE_INT4, datum_int((int64_t)i));
     struct expr *value = expr_call(z->a, func_by_id(CURRENT_OF), column->type, 3, args);
     value->typmod = value->location = -1;
-    return make_op(z, "=", column, value, -1, out);
+    return IMPLIED(z, make_op(z, "=", column, value, -1, out));
 }
 
 /* Each member has a key of its own: "tableoid <> it OR key = ...", which plan/append.c resolves. */
@@ -646,8 +646,8 @@ static struct status *current_in_family(struct analyzer *z, const struct expr *c
         const Sherd__V1__IndexDesc *key = m->table->indexes[0];
         for (size_t i = 0; i < key->n_columns; i++) {
             struct expr *either[2];
-            TRY(make_op(z, "<>", query_column(z->q, tableoid),
-                        expr_const(z->a, TYPE_OID, datum_int(m->table->id)), -1, &either[0]));
+            struct expr *id = expr_const(z->a, TYPE_OID, datum_int(m->table->id));
+            TRY(IMPLIED(z, make_op(z, "<>", query_column(z->q, tableoid), id, -1, &either[0])));
             TRY(key_is_current(z, cursor, m->table, i,
                                target->col_vars[m->from_root[key->columns[i]->ordinal]],
                                &either[1]));

@@ -4,12 +4,19 @@
 #include "base/scoped.h"
 #include "catalog/acl.h"
 #include "sql/extension.h"
+#include "sql/null_call.h"
 
 enum { FIRST_OWN_FUNCTION = 12000 }; /* Lower ids are those of PostgreSQL's functions. */
 
 /* The oid of the function that the top node of e stands for, or 0. */
 static uint32_t function_of(const struct expr *e)
 {
+    if (e->is_implied || expr_is_null_call(e)) {
+        return 0;
+    }
+    if (e->written != 0) {
+        return e->written;
+    }
     const struct func_def *f = e->kind == EXPR_CALL || e->kind == EXPR_ANY_ARRAY ? e->func : NULL;
     if (e->kind == EXPR_IN || e->kind == EXPR_DISTINCT) {
         const char *op = e->kind == EXPR_IN && e->negate ? "<>" : "=";
@@ -87,6 +94,19 @@ struct status *execute_check(const struct plan_env *env, const struct expr *e)
         }
     }
     return NULL;
+}
+
+struct status *execute_check_constants(const struct plan_env *env, const struct expr *e)
+{
+    if (execute_allows_folding(env, e)) {
+        return NULL;
+    }
+    bool is_foldable = true;
+    for (int i = 0; i < e->nargs; i++) {
+        TRY(execute_check_constants(env, e->args[i]));
+        is_foldable &= e->args[i]->kind == EXPR_CONST;
+    }
+    return is_foldable ? execute_check(env, e) : NULL;
 }
 
 static struct status *raise_denial(struct eval_ctx *ctx, const struct datum *args, int nargs,

@@ -12,6 +12,7 @@
  *
  * Code that skips the check says so, with inspect_table_expr(), execute_waive() or a waiver below. There
  * are two valid reasons: the expression is not evaluated, or it repeats a call on stored values.
+ * Calls that only implement other syntax are exempt: see IMPLIED() in analyze.h.
  */
 #ifndef ROUTER_ANALYZE_EXECUTE_RIGHT_H
 #define ROUTER_ANALYZE_EXECUTE_RIGHT_H
@@ -20,6 +21,9 @@
 
 /* 42501 unless the caller may make all calls of e. Branches that a constant rules out are skipped. */
 struct status *execute_check(const struct plan_env *env, const struct expr *e) STATUS_MUST_CHECK;
+/* The same for only the calls on constants. Plans compute those of a key even if it has no rows. */
+struct status *execute_check_constants(const struct plan_env *env,
+                                       const struct expr *e) STATUS_MUST_CHECK;
 /* Returns e, or an expression that raises the error of execute_check() when it is evaluated. */
 struct expr *execute_check_later(const struct plan_env *env, struct arena *a, struct expr *e);
 bool execute_allows_folding(const struct plan_env *env, const struct expr *e);
@@ -37,6 +41,13 @@ bool execute_is_decided(const struct plan_env *env, const struct expr *e, struct
 static inline void execute_waive(struct plan_env *env)
 {
     env->role = env->caller = 0;
+}
+
+/* Lets env read any definition. Outside a plan, it still folds no call that its role may not make. */
+static inline void execute_only_inspect(struct plan_env *env)
+{
+    env->caller = env->routines == NULL ? env_caller(env) : env->caller;
+    env->role = 0;
 }
 
 enum waiver {

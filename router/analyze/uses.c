@@ -1,6 +1,7 @@
 /* See uses.h. */
 #include "uses.h"
 
+#include "analyze/execute_right.h"
 #include "analyze/expr/domain.h"
 #include "analyze/expr/type_call.h"
 #include "analyze/parse/parse_tree.h"
@@ -85,7 +86,7 @@ static struct status *analyze_definition(const struct plan_env *env, struct aren
     TRY(turn_share_here());
     *out = (struct analyzed_definition){.trace = trace_new(a, strlen(*def->sql)), .literals.a = a};
     own.io = &io;
-    own.role = 0; /* The text may be that of another role. */
+    execute_only_inspect(&own); /* The text may be that of another role. */
     own.is_definition = true;
     own.is_stored_text = def->owner.class != OBJECT_TTL; /* That has names: catalog/row_ttl.h. */
     own.search_path_count = own.is_stored_text ? own.search_path_count : 0;
@@ -243,7 +244,7 @@ static struct status *report_named(const struct plan_env *env, struct arena *a,
     struct plan_env own = *env;
     struct query q = {.arena = a};
     struct name_report report = {{.q = &q, .a = a, .f = fiber_current(), .env = &own}, fn, ctx};
-    own.role = 0;
+    execute_only_inspect(&own);
     own.search_path_count = 0;
     for (int i = 0; i < found->literals.n; i++) {
         uint32_t routine = found->literals.v[i].routine;

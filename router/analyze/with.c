@@ -14,6 +14,7 @@
  */
 #include "select.h"
 
+#include "analyze/execute_right.h"
 #include "analyze_limits.h"
 #include "analyze/expr/parameters.h"
 #include "rel_facts.h"
@@ -331,7 +332,14 @@ struct status *analyze_unread_ctes(struct analyzer *z)
     for (int i = 0; i < q->nctes; i++) { /* they may have others inside */
         const struct plan_env *env = z->env;
         z->env = q->ctes[i]->env;
+        struct routine_uses *uses = z->env->routines;
+        struct select_item *items = uses != NULL ? uses->items : NULL;
+        struct routine_right *before = waiver_begin(z->env);
         struct status *st = cte_analyze(z, q->ctes[i]);
+        waiver_end(z->env, before, q->ctes[i]->dml == NULL ? WAIVE_ALL : WAIVE_NOTHING);
+        if (uses != NULL && q->ctes[i]->dml == NULL) {
+            uses->items = items;
+        }
         z->env = env;
         TRY(st);
     }

@@ -10,6 +10,7 @@
  */
 #include "plugin.h"
 
+#include "analyze/execute_right.h"
 #include "base/scoped.h"
 #include "catalog/extension.h"
 #include "catalog/objects.h"
@@ -336,6 +337,23 @@ static struct told_relation *told_of(struct decoder *d, uint32_t id)
     return told;
 }
 
+/* The consumer needs EXECUTE as of the change. A later GRANT also counts, so that the slot can go on. */
+static struct status *analyze_filter(struct fiber *f, struct decoder *d,
+                                     const Sherd__V1__TableDesc *desc, const char *sql,
+                                     struct expr **out)
+{
+    struct plan_env then = d->env, now;
+    struct catalog *present = session_catalog(d->session);
+    session_env(d->session, present, &now);
+    then.caller = now.role;
+    struct status *st = inspect_table_expr(f, &then, desc, sql, d->table_arena, out);
+    if (st == NULL && status_consume(execute_check(&then, *out))) {
+        st = execute_check(&now, *out);
+    }
+    catalog_unref(present);
+    return st;
+}
+
 static struct status *describe(struct fiber *f, struct decoder *d, const Sherd__V1__TableDesc *desc,
                                struct decoded_table *table)
 {
@@ -365,7 +383,7 @@ static struct status *describe(struct fiber *f, struct decoder *d, const Sherd__
                             .arena = p->filter_arena};
     for (int i = 0; i < 3; i++) {
         if (how.filter_sql[i] != NULL) {
-            TRY(analyze_table_expr(f, &d->env, desc, how.filter_sql[i], a, &t->filters[i]));
+            TRY(analyze_filter(f, d, desc, how.filter_sql[i], &t->filters[i]));
         }
     }
     t->told = told_of(d, desc->id);

@@ -1,6 +1,7 @@
 /* See system_view_tree.h. */
 #include "system_view_tree.h"
 
+#include "analyze/execute_right.h"
 #include "analyze/view.h"
 #include "base/scoped.h"
 #include "catalog/objects.h"
@@ -22,7 +23,7 @@ static struct status *analyze_view(struct fiber *f, const struct plan_env *env, 
                                    const Sherd__V1__TableDesc *view)
 {
     struct plan_env own = *env;
-    own.role = 0;
+    execute_only_inspect(&own);
     own.is_definition = true;
     own.variables = NULL;
     own.transitions = NULL;

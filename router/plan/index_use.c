@@ -5,6 +5,7 @@
 #include "analyze/execute_right.h"
 #include "analyze/routine/index_code.h"
 #include "analyze/routine/key_rules.h"
+#include "catalog/acl.h"
 #include "catalog/collation.h"
 #include "simplify.h"
 #include "sql/legacy_keys.h"
@@ -51,8 +52,14 @@ const struct expr *index_expr(struct planner *p, const struct rel *table, const 
     }
     struct expr *e;
     struct plan_env env = *p->env;
-    execute_waive(&env); /* It is only compared with the statement's expressions. */
-    if (!status_consume(analyze_table_pattern(p->f, &env, table->table, sql, p->a, &e))) {
+    /* It is only compared with the statement's expressions. Constants are folded as the owner. */
+    uint32_t owner = role_of_owner(env.catalog, table->table->owner);
+    env.role = 0;
+    env.caller = owner != ROLE_FIRST ? owner : 0;
+    struct routine_right *before = waiver_begin(&env);
+    struct status *st = analyze_table_pattern(p->f, &env, table->table, sql, p->a, &e);
+    waiver_end(&env, before, WAIVE_ALL);
+    if (!status_consume(st)) {
         struct to_vars t = {.a = p->a, .table = table};
         e = expr_map(p->a, e, column_to_var, &t);
         /* An inlined body shows which collations it uses, but a call does not. */

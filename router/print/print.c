@@ -1,6 +1,7 @@
 /* The ways into the printer: a kept text is parsed, analyzed with a trace, and printed. */
 #include "print.h"
 
+#include "analyze/execute_right.h"
 #include "printer.h"
 
 #include "analyze/expr/collate.h"
@@ -21,7 +22,7 @@ static void prepare(struct printing *x, const struct plan_env *env, size_t text_
 {
     struct arena *a = arena_create(PRINT_BYTES_MAX);
     x->env = *env;
-    x->env.role = 0; /* a definition may be read by who may not run it */
+    execute_only_inspect(&x->env); /* a definition may be read by who may not run it */
     x->env.is_definition = true;
     x->env.trace = trace_new(a, text_size);
     x->env.is_stored_text = true;

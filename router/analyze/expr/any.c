@@ -68,6 +68,7 @@ struct status *make_any(struct analyzer *z, const char *op, struct expr *left, s
     (*out)->func = b.f;
     (*out)->negate = is_all;
     (*out)->location = location;
+    (*out)->is_implied = z->implies_calls;
     execute_note(z->env, *out);
     return collate_node(z, out);
 }

@@ -208,6 +208,7 @@ static struct expr *call_in(struct analyzer *z, const char *locale, uint32_t fun
     args[n - 1] = expr_const(z->a, TYPE_TEXT, datum_bytes(arena_copy(z->a, slice_str(locale))));
     struct expr *e = expr_call(z->a, func_by_id(func), result, n, args);
     e->location = x->location;
+    e->is_implied = true;
     return e;
 }
 
@@ -393,7 +394,8 @@ static struct status *case_in(struct analyzer *z, uint32_t collation, struct exp
     for (int i = 0; i < 2; i++) {
         sides[i] = fold(z, call_in(z, locale, FUNC_ID_COLLATED_LOWER, TYPE_TEXT, e->args[i], NULL));
     }
-    return make_op(z, e->func->op[0] == '!' ? "!~~" : "~~", sides[0], sides[1], e->location, io);
+    const char *like = e->func->op[0] == '!' ? "!~~" : "~~";
+    return IMPLIED(z, make_op(z, like, sides[0], sides[1], e->location, io));
 }
 
 static struct status *collation_for(struct analyzer *z, uint32_t collation, struct expr **io)
@@ -580,6 +582,7 @@ struct status *collate_node(struct analyzer *z, struct expr **io)
         (*io)->collation = type_collation(e->type);
         return tolerate(z, undetermined("an expression"));
     }
+    const struct func_def *written = e->func;
     bool may_be_nondeterministic =
         collation == COLLATION_CONFLICT || type_is_user(oid_of(collation));
     TRY(may_be_nondeterministic ? collate_check_search(z, e) : NULL);
@@ -600,6 +603,10 @@ struct status *collate_node(struct analyzer *z, struct expr **io)
         TRY(case_in(z, collation, io));
     } else if (is_call && strcmp(e->func->name, "array_sort") == 0) {
         TRY(sort_array_in(z, collation, *io));
+    }
+    if (is_call && (*io)->func != written && ((*io)->is_implied || *io == e)) {
+        (*io)->is_implied = e->is_implied;
+        (*io)->written = (uint16_t)written->id;
     }
     (*io)->collation = type_collation(e->type) != 0 ? collation : 0;
     return NULL;

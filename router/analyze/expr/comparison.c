@@ -80,13 +80,15 @@ struct status *make_row_op(struct analyzer *z, const char *op, int n, struct exp
     bool is_less = strchr(op, '<') != NULL;
     const char *strict = op[0] == '~' ? (is_less ? "~<~" : "~>~") : is_less ? "<" : ">";
     struct expr *e;
-    TRY(make_op(z, op, left[n - 1], right[n - 1], location, &e));
+    z->implies_calls =
+        op[1] == '\0' || strcmp(op + 1, "=") == 0; /* It only tests the sort order. */
+    TRY(implied_end(z, make_op(z, op, left[n - 1], right[n - 1], location, &e)));
     for (int i = n - 2; i >= 0; i--) {
         struct expr *less, *equal;
         TRY(may_repeat(left[i], 2));
         TRY(may_repeat(right[i], 2));
-        TRY(make_op(z, strict, left[i], right[i], location, &less));
-        TRY(make_op(z, "=", left[i], right[i], location, &equal));
+        TRY(IMPLIED(z, make_op(z, strict, left[i], right[i], location, &less)));
+        TRY(IMPLIED(z, make_op(z, "=", left[i], right[i], location, &equal)));
         e = expr_bool(
             z->a, EXPR_OR, 2,
             (struct expr *[]){less, expr_bool(z->a, EXPR_AND, 2, (struct expr *[]){equal, e})});

@@ -27,6 +27,7 @@ static struct expr *row_call(struct analyzer *z, const struct expr *at_expr, uin
                              type_oid type, int32_t typmod, int n, struct expr **args)
 {
     struct expr *e = expr_call(z->a, func_by_id(func), type, n, args);
+    e->is_implied = true;
     e->typmod = typmod;
     e->location = at_expr->location;
     return fold(z, e);

@@ -147,8 +147,13 @@ struct status *coerce(struct analyzer *z, struct expr *e, type_oid to, int32_t t
     }
     int location = e->location;
     e = cc == CAST_EXPLICIT && e->nargs > 0 ? ctid_guard_cast(z, e, to) : e;
-    TRY(at(z, execute_cast(z->env, z->a, literal_io(z, to), e, to, typmod, cc, out), location));
+    const struct type_io *io = literal_io(z, to);
+    TRY(at(z,
+           z->implies_calls ? expr_cast(z->a, io, e, to, typmod, cc, out)
+                            : execute_cast(z->env, z->a, io, e, to, typmod, cc, out),
+           location));
     if (*out != e) {
+        (*out)->is_implied |= z->implies_calls && (*out)->nargs > 0 && (*out)->args[0] == e;
         (*out)->location = location;
         (*out)->collation = collation_of(z->q, e);
     }
@@ -321,6 +326,7 @@ struct status *make_op(struct analyzer *z, const char *op, struct expr *left, st
     struct expr *e = expr_call(z->a, f, result, n, copy);
     e->typmod = -1;
     e->location = location;
+    e->is_implied = z->implies_calls;
     execute_note(z->env, e);
     TRY(collate_node(z, &e));
     *out = fold(z, e);
@@ -331,8 +337,8 @@ struct status *make_op(struct analyzer *z, const char *op, struct expr *left, st
     return NULL;
 }
 
-struct status *make_call(struct analyzer *z, const char *name, int nargs, struct expr **args,
-                         int location, struct expr **out)
+static struct status *call_built_in(struct analyzer *z, const char *name, int nargs, struct expr **args,
+                                    int location, bool is_implied, struct expr **out)
 {
     type_oid types[100], want[100], result = 0;
     if (nargs > 100) {
@@ -353,9 +359,23 @@ struct status *make_call(struct analyzer *z, const char *name, int nargs, struct
     struct expr *e = expr_call(z->a, f, result, nargs, copy);
     e->typmod = -1;
     e->location = location;
+    e->is_implied = is_implied;
+    execute_note(z->env, e);
     TRY(collate_node(z, &e));
     *out = fold(z, e);
     return NULL;
+}
+
+struct status *make_call(struct analyzer *z, const char *name, int nargs, struct expr **args,
+                         int location, struct expr **out)
+{
+    return call_built_in(z, name, nargs, args, location, true, out);
+}
+
+struct status *make_named_call(struct analyzer *z, const char *name, struct expr *arg,
+                               struct expr **out)
+{
+    return call_built_in(z, name, 1, &arg, arg->location, false, out);
 }
 
 /* ---- kinds of nodes ---- */
@@ -979,7 +999,7 @@ static struct status *node_value_function(struct analyzer *z, const PgQuery__SQL
     }
     TRY(make_call(z, names[op], 0, NULL, v->location, out));
     if (v->typmod >= 0 && (op == 3 || op == 5 || op == 7 || op == 9)) {
-        TRY(coerce(z, *out, (*out)->type, v->typmod, CAST_EXPLICIT, out));
+        TRY(IMPLIED(z, coerce(z, *out, (*out)->type, v->typmod, CAST_EXPLICIT, out)));
     }
     return NULL;
 }
@@ -997,9 +1017,9 @@ static struct status *char_of_name(struct analyzer *z, struct scope *sc, struct 
     args[1] = expr_const(z->a, TYPE_INT4, datum_int(args[1]->value.i + 1));
     args[2] = expr_const(z->a, TYPE_INT4, datum_int(1));
     args[1]->typmod = args[2]->typmod = args[1]->location = args[2]->location = -1;
-    TRY(coerce(z, name, TYPE_TEXT, -1, CAST_EXPLICIT, &args[0]));
+    TRY(IMPLIED(z, coerce(z, name, TYPE_TEXT, -1, CAST_EXPLICIT, &args[0])));
     TRY(make_call(z, "substr", 3, args, name->location, out));
-    return coerce(z, *out, TYPE_CHAR, -1, CAST_EXPLICIT, out);
+    return IMPLIED(z, coerce(z, *out, TYPE_CHAR, -1, CAST_EXPLICIT, out));
 }
 
 static struct status *node_subscript(struct analyzer *z, struct scope *sc,
@@ -1109,6 +1129,7 @@ static struct status *node_expr(struct analyzer *z, struct scope *sc, const PgQu
 struct status *analyze_expr(struct analyzer *z, struct scope *sc, const PgQuery__Node *n,
                             struct expr **out)
 {
+    z->implies_calls = false;
     TRY(node_expr(z, sc, n, out));
     trace_expr(z, sc, n, *out);
     /* In a deep expression, most of the work is done on the way back up. */

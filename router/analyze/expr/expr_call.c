@@ -11,6 +11,7 @@
 #include "record.h"
 #include "analyze/parse/trace.h"
 
+#include "analyze/unread_columns.h"
 #include "catalog/collation.h"
 #include "catalog/extension.h"
 #include "catalog/text_rules.h"
@@ -456,6 +457,7 @@ struct status *analyze_sublink(struct analyzer *z, struct scope *sc, const PgQue
     struct subplan *sp;
     switch ((int)sl->sub_link_type) {
     case PG_QUERY__SUB_LINK_TYPE__EXISTS_SUBLINK:
+        select_items_in_from(z, &b); /* Nothing reads them. */
         sp = subplan_new(z, SUBPLAN_EXISTS, &b, sub);
         *out = subplan_expr(z, sp, TYPE_BOOL, 0, NULL, sl->location);
         return NULL;

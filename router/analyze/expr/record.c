@@ -71,6 +71,7 @@ struct expr *record_make(struct analyzer *z, int n, struct expr **fields, const 
     args[n] = expr_const(z->a, TYPE_BYTEA, datum_bytes(arena_copy(z->a, buf_slice(&held))));
     buf_deinit(&held);
     struct expr *e = expr_call(z->a, func_by_id(RECORD_MAKE), TYPE_RECORD, n + 1, args);
+    e->is_implied = true;
     e->typmod = shape_number(z, n, args, names);
     e->location = location;
     return e;
@@ -166,6 +167,7 @@ struct expr *row_field(struct analyzer *z, struct expr *row, int ordinal, type_o
     args[0] = row;
     args[1] = expr_const(z->a, TYPE_INT4, datum_int(ordinal));
     struct expr *e = expr_call(z->a, func_by_id(ROW_GET), type, 2, args);
+    e->is_implied = true;
     e->typmod = typmod;
     e->location = row->location;
     return fold(z, e);
@@ -227,7 +229,7 @@ bool row_function(struct analyzer *z, struct expr *row, const char *name, struct
         *out = e;
         return true;
     }
-    if (status_consume(make_call(z, name, 1, &row, row->location, &e)) ||
+    if (status_consume(make_named_call(z, name, row, &e)) ||
         (e->kind == EXPR_CALL && e->func->class != FUNC_SCALAR)) {
         return false;
     }

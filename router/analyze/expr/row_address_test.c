@@ -109,11 +109,11 @@ static struct status *find_rows(struct analyzer *z, struct expr *key, struct exp
         return NULL;
     }
     if (is_same_for_all_rows(addresses)) {
-        return limit_key(z, key, addresses, out);
+        return IMPLIED(z, limit_key(z, key, addresses, out));
     }
     *out = expr_and(z->a, test, *out); /* A hash join needs the equality by itself. */
     bool may_join = test->kind == EXPR_CALL && !expr_has_kind(addresses, EXPR_SUBPLAN);
-    return may_join ? limit_key(z, key, addresses, out) : NULL;
+    return may_join ? IMPLIED(z, limit_key(z, key, addresses, out)) : NULL;
 }
 
 bool ctid_may_scan(const struct expr *cond)
@@ -223,7 +223,7 @@ static struct status *compare(struct analyzer *z, const char *op, struct expr *k
     *out = test;
     return strcmp(op, "<>") == 0 || expr_is_volatile(other)
                ? NULL
-               : compare_order(z, op, key, other, test, out);
+               : IMPLIED(z, compare_order(z, op, key, other, test, out));
 }
 
 /* Both operands are marked. */

@@ -130,7 +130,7 @@ struct status *array_subscripts(struct analyzer *z, struct scope *sc, PgQuery__N
     if (array->type == TYPE_HSTORE) {
         *out_taken = 1;
         TRY(hstore_key(z, sc, parts, n, &args[1]));
-        return make_op(z, "->", array, args[1], array->location, out);
+        return IMPLIED(z, make_op(z, "->", array, args[1], array->location, out));
     }
     if (figure_part_type(array->type) != 0) {
         args[0] = array;
@@ -142,7 +142,7 @@ struct status *array_subscripts(struct analyzer *z, struct scope *sc, PgQuery__N
         bool by_index = false;
         TRY(jsonb_path(z, sc, parts, n, &by_index, &args[1]));
         *out_taken = (size_t)args[1]->nargs;
-        return make_op(z, "#>", array, args[1], array->location, out);
+        return IMPLIED(z, make_op(z, "#>", array, args[1], array->location, out));
     }
     if (type_element(array->type) == 0) {
         return at(z,

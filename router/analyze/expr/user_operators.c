@@ -307,6 +307,7 @@ struct status *user_operator_any(struct analyzer *z, const char *name, struct ex
     TRY(coerce(z, array, type_array(taken[1]), -1, CAST_IMPLICIT, &args[1]));
     *out = expr_bool(z->a, EXPR_ANY_ARRAY, 2, args);
     (*out)->func = r != NULL ? &r->func : func_with_search_rules(z->env, func_by_id(function));
+    routine_uses_right(z->env, function);
     (*out)->negate = is_all;
     (*out)->location = location;
     return NULL;

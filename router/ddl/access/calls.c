@@ -41,6 +41,14 @@ struct status *permit_cast(struct ddl *d, PgQuery__Node **name, size_t n)
     return t != NULL && cast_runs_code(&d->x->env, t) ? use_schema(d, t->schema_id) : NULL;
 }
 
+struct status *permit_column_type(struct ddl *d, type_oid type, type_oid domain)
+{
+    type = domain != 0 ? domain : type;
+    return d->role != 0 && type_is_user(type)
+               ? acl_need_on(ddl_actor(d), ACL_TYPE, type_user_id(type), RIGHT_USAGE)
+               : NULL;
+}
+
 static struct status *permit_sequence(struct ddl *d, const PgQuery__FuncCall *call)
 {
     const char *name = name_last(call->funcname, call->n_funcname), *schema = NULL;

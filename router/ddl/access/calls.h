@@ -14,4 +14,7 @@ struct status *permit_cast(struct ddl *d, PgQuery__Node **name, size_t n) STATUS
  * IF EXISTS or IF NOT EXISTS skips needs no privilege. */
 struct status *permit_called_names(struct ddl *d, const PgQuery__Node *n) STATUS_MUST_CHECK;
 
+/* USAGE on the type of a column that is derived from a query. */
+struct status *permit_column_type(struct ddl *d, type_oid type, type_oid domain) STATUS_MUST_CHECK;
+
 #endif

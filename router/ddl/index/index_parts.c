@@ -3,6 +3,7 @@
 #include "ddl/table/alter.h"
 
 #include "analyze/analyze.h"
+#include "analyze/execute_right.h"
 #include "ddl/literals.h"
 #include "ddl/type/collations.h"
 #include "ddl/type/type.h"
@@ -21,6 +22,7 @@ static struct status *analyze_part(struct ddl *d, const Sherd__V1__TableDesc *t,
     if (!is_immutable) {
         return status_sql(INVALID, "42P17", "functions in %s must be marked IMMUTABLE", what);
     }
+    TRY(execute_check_constants(&d->x->env, *out));
     TRY(expr_text(d, t->name, n, out_sql));
     TRY(literals_fix(d, t, (*out)->type, out_sql));
     return index_routines_check(d, t, n, *out_sql);

@@ -68,6 +68,7 @@ static struct status *check_key_expression(struct ddl *d, const Sherd__V1__Table
         return status_sql(INVALID, "42P17",
                           "functions in partition key expression must be marked IMMUTABLE");
     }
+    TRY(execute_check_constants(&d->x->env, e));
     return expr_has_kind(e, EXPR_COLUMN)
                ? NULL
                : status_sql(INVALID, "42P17", "cannot use constant expression as partition key");

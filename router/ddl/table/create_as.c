@@ -6,6 +6,7 @@
  */
 #include "create_as.h"
 
+#include "ddl/access/calls.h"
 #include "analyze/rights.h"
 #include "catalog/collation.h"
 #include "ddl/access/access.h"
@@ -131,6 +132,7 @@ static struct status *columns_of_query(struct ddl *d, const struct query_source 
             type_shown(d->a, d->x->env.io, keeps_domain ? cols[i].domain : type, cols[i].typmod));
         uint32_t collation = 0;
         st = collation_derived(d, &cols[i], &collation);
+        st = st != NULL ? st : permit_column_type(d, type, cols[i].domain);
         if (collation != 0) {
             buf_printf(&b, " COLLATE %s", collation_shown(&d->x->env, d->a, collation));
         }

@@ -4,6 +4,7 @@
  */
 #include "view.h"
 
+#include "ddl/access/calls.h"
 #include "ddl/package/members.h"
 #include "ddl/type/row_type.h"
 #include "ddl/type/type.h"
@@ -259,6 +260,12 @@ static struct status *define(struct ddl *d, const PgQuery__ViewStmt *s, Sherd__V
     t->owner = arena_strndup(d->a, d->x->env.user.data, d->x->env.user.len);
     TRY(view_text_of(d, s->query, &t->view_sql));
     TRY(view_columns(d, s, t->view_sql, t));
+    const Sherd__V1__TableDesc *old = s->replace ? find_any_table(d, where.schemaname, where.relname) : NULL;
+    for (size_t i = 0; i < t->n_columns; i++) {
+        const Sherd__V1__ColumnDesc *c = t->columns[i];
+        bool is_kept = old != NULL && i < old->n_columns && old->columns[i]->type == c->type;
+        TRY(is_kept ? NULL : permit_column_type(d, c->type, c->domain));
+    }
     TRY(view_bind(d, t, &is_temporary));
     TRY(view_options(d, t, s));
     if (is_temporary && where.relpersistence[0] != 't') {

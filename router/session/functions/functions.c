@@ -8,6 +8,7 @@
 #include "sql/spatial/reference.h"
 #include "transaction_ids.h"
 
+#include "catalog/routine_uses.h"
 #include "emit_message.h"
 #include "row_addresses.h"
 #include "search_names.h"
@@ -924,6 +925,7 @@ struct status *session_function(struct session *s, const struct plan_env *env,
         return NULL;
     }
     struct exec x = {.env = *env, .arena = a};
+    x.env.role = env_caller(env); /* A schema change does not lend its privileges to a call. */
     TRY(session_hooks(s)->catalog_function(fiber_current(), &x, func, args, nargs, out, &is_known));
     if (!is_known) {
         return status_new(UNSUPPORTED, "function %s() is not supported", func->name);

@@ -68,6 +68,8 @@ struct expr {
     /* For the analysis, and not encoded; 0: as follows from the rest. */
     uint32_t collation; /* an oid, with EXPR_COLLATE_EXPLICIT */
     type_oid domain;    /* it was cast to this domain, or from one to this type */
+    bool is_implied;    /* a call that only implements other syntax, and needs no EXECUTE */
+    uint16_t written;   /* the built-in function that this call has replaced, which needs it */
 };
 #define EXPR_COLLATE_EXPLICIT (UINT32_C(1) << 31)
 

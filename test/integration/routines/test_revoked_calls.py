@@ -23,7 +23,7 @@ SETUP = """
     CREATE FUNCTION wrapper(int) RETURNS int IMMUTABLE LANGUAGE sql AS 'SELECT $1 # 0';
     CREATE OPERATOR !!! (RIGHTARG = int, FUNCTION = secret); CREATE DOMAIN checked int CHECK (abs(VALUE) IS DISTINCT FROM 99);
     ALTER DEFAULT PRIVILEGES FOR ROLE owner GRANT ALL ON TABLES TO other"""
-FUNCTIONS = "abs(int), int4xor(int, int), float4(int), int2eq(int2, int2), secret(int), bit_or(int)"
+FUNCTIONS = "abs(int), int4xor(int, int), float4(int), int2eq(int2, int2), secret(int), bit_or(int), jsonb_extract_path, int2lt, initcap"
 # Each is an integer expression of the integer @.
 USES = {
     "function": "abs(@)", "operator": "(@ # 0)", "cast": "(@::float4::int)", "user_function": "secret(@)",
@@ -89,12 +89,23 @@ PLACES = {
                     ["DELETE FROM t WHERE id = 2", "UPDATE t SET id = 4 WHERE id = 3"]),
     "cascade": (TABLE + "CREATE TABLE c (y int REFERENCES t ON DELETE CASCADE CHECK (<y> > 0)); INSERT INTO c VALUES (1)",
                 ["DELETE FROM t"]),
+    "syntax": ("CREATE TABLE t (id int2 PRIMARY KEY, a int, j jsonb); INSERT INTO t VALUES (1, 1, '{}');"
+               "CREATE TYPE mood AS ENUM ('ok'); REVOKE USAGE ON TYPE mood FROM PUBLIC;"
+               "CREATE OPERATOR === (LEFTARG = int2, RIGHTARG = int2, FUNCTION = int2eq)",
+               ["SELECT (a).abs FROM t", "SELECT (1).abs", "SELECT j['a'] FROM t", "SELECT j[<a>] FROM t", "SELECT j #> '{a}' FROM t",
+                "CREATE INDEX ON t ((j['a']))", "SELECT (id, id) < (id, id) FROM t", "SELECT a # NULL FROM t",
+                "DELETE FROM t WHERE ctid = '(0,1)'", "DECLARE c CURSOR FOR TABLE t FOR UPDATE; FETCH c; DELETE FROM t WHERE CURRENT OF c",
+                "WITH w AS (SELECT <a> FROM t) SELECT", "WITH w AS (UPDATE t SET a = <a>) SELECT", "SELECT EXISTS (SELECT a # 0 FROM t)",
+                "SELECT id === ANY (ARRAY[id]) FROM t", 'ALTER TABLE t ALTER j TYPE text USING initcap(j::text COLLATE "C")',
+                "CREATE TABLE u (a int); CREATE INDEX ON u (a) WHERE a = secret(1)", f"{PARENT} ((a + secret(1)))",
+                "CREATE TABLE u AS SELECT 'ok'::mood", "CREATE VIEW u AS SELECT '{ok}'::mood[]",
+                "ALTER TABLE t ADD c bool DEFAULT has_sequence_privilege('seq', 'usage') CHECK (c = (user = 'sherd'))"]),
 }
 # Patterns of "place use role: statement" that PostgreSQL refuses, and that need no privilege here because they make no new call.
 NOT_EVALUATED = re.compile("|".join([
     r".*: (ANALYZE|VACUUM FULL) t",
     r"predicate .*: (TRUNCATE|CREATE TABLE) .*",  # The index has no rows.
-    r"definitions constant .*: CREATE TABLE .*|new_values constant .* WHERE b > 5",  # A forbidden call is not folded.
+    r"definitions constant .*: CREATE TABLE .* STORED\)|new_values constant sherd: .* WHERE b > 5",  # A forbidden call is not folded.
     r"(index|predicate) domain .*: (REINDEX|ALTER TABLE) .*",  # A rebuild does not check the domains of stored keys.
 ]))
 # The reverse: calls that PostgreSQL does not make, or makes as another role.
@@ -179,6 +190,18 @@ def check_maintenance(ours):
         expect(not findings, f"{role} finds {findings}")
 
 
+def check_row_filter(ours):
+    """The consumer of a publication needs EXECUTE for its row filter."""
+    query(ours.conn, "RESET ROLE; ALTER ROLE other REPLICATION; CREATE TABLE sent (a int PRIMARY KEY);"
+                     "CREATE PUBLICATION filtered FOR TABLE sent WHERE (abs(a) > 0)")
+    query(ours.conn, "SELECT pg_create_logical_replication_slot('slot', 'pgoutput')")
+    query(ours.conn, "INSERT INTO sent VALUES (1)")
+    peek = "SELECT * FROM pg_logical_slot_peek_binary_changes('slot', NULL, NULL, 'proto_version', '1', 'publication_names', 'filtered')"
+    expect(ours.attempt("other", peek) == "42501", "a revoked row filter")
+    query(ours.conn, "GRANT trusted TO other")
+    expect(ours.attempt("other", peek) == "ok", "the row filter after a GRANT")
+
+
 def main():
     names = set(sys.argv[1:]) - {"--long"}
     pairs = itertools.product(PLACES, USES) if sys.argv[1:] else zip(PLACES, itertools.cycle(list(USES)[:3]))
@@ -189,6 +212,7 @@ def main():
         expect(set(cached) == {"42501"}, f"cached plans: {cached}")
         differs = [x for pair in pairs if pair not in CACHED and (not names or names & set(pair)) for x in compare(ours, theirs, *pair)]
         check_maintenance(ours)
+        check_row_filter(ours)
     print(f"{len(differs)} statements, {sum(differs)} differences")
     return int(any(differs) or not differs)
 
