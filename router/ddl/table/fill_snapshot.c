@@ -171,6 +171,18 @@ static uint64_t filled_at(struct table_versions all, const Sherd__V1__TableDesc 
     return all.v[first]->readable_since == 0 ? all.v[first]->changed_at : 0;
 }
 
+/* Plans rely on NOT NULL only in the keys of indexes and partitions. */
+static bool may_be_key(const Sherd__V1__TableDesc *t, size_t ordinal)
+{
+    bool may = t->parent_id != 0;
+    for (size_t i = 0; i < t->n_indexes; i++) {
+        for (size_t k = 0; k < t->indexes[i]->n_columns; k++) {
+            may |= t->indexes[i]->columns[k]->ordinal == ordinal;
+        }
+    }
+    return may;
+}
+
 static struct status *lacks_values(struct fill_check *x, struct table_versions all,
                                    const Sherd__V1__TableDesc *old, bool *out)
 {
@@ -180,7 +192,7 @@ static struct status *lacks_values(struct fill_check *x, struct table_versions a
     for (size_t i = 0; i < t->n_columns && !*out; i++) {
         const Sherd__V1__ColumnDesc *c = t->columns[i];
         bool was_required = old != NULL && i < old->n_columns && old->columns[i]->not_null;
-        bool is_newly_required = c->not_null && !was_required; /* Plans rely on NOT NULL. */
+        bool is_newly_required = c->not_null && !was_required && may_be_key(t, i);
         uint64_t at = filled_at(all, old, i);
         if ((at == 0 && !is_newly_required) || c->dropped || c->is_virtual ||
             !is_column_read(x->plan, t, c->name)) {
@@ -195,8 +207,11 @@ static struct status *lacks_values(struct fill_check *x, struct table_versions a
             summarized_at = at;
         }
         bool is_filled = is_blank && filled.has_value[i];
-        x->doubtful = is_filled && old == NULL ? t : x->doubtful;
-        *out = (is_filled && old != NULL) || (is_newly_required && seen.has_null[i]);
+        /* ADD COLUMN computes the values in place if it cannot rewrite the table. */
+        bool is_computed = old != NULL && !c->has_missing && !rewrite_can_move(x->d, t) &&
+                           (c->has_default || c->identity != 0 || column_is_generated(c));
+        x->doubtful = is_filled ? t : x->doubtful;
+        *out = (is_filled && is_computed) || (is_newly_required && seen.has_null[i]);
     }
     return NULL;
 }
@@ -279,7 +294,7 @@ static struct status *check_table(struct fill_check *x, const Sherd__V1__TableDe
         return NULL;
     }
     bool lacks_data = t->indexes[0]->usable_from > x->history.snapshot; /* It was rewritten. */
-    if (!lacks_data && t->materialized != 0 &&
+    if (!lacks_data && t->materialized != 0 && !all.is_new &&
         (old == NULL || old->materialized != t->materialized)) {
         TRY(lacks_rows(x, t, &lacks_data));
     }

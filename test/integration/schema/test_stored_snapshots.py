@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """CREATE TABLE AS and REFRESH at REPEATABLE READ after another session's schema change.
 
-They store the snapshot's rows. They fail if they read data that the change has written, and warn if it may have moved rows.
+They store the snapshot's rows. They fail if they read data that the change has rewritten, and warn if it may have moved rows.
 Each case also runs after VACUUM FULL has discarded the catalog history, which may add a warning.
 """
 import psycopg2
@@ -19,6 +19,7 @@ REPLACE = DETACH + "CREATE TABLE part PARTITION OF s FOR VALUES FROM (0) TO (3);
 REWRITE = "ALTER TABLE low ADD PRIMARY KEY (k)"
 BACKFILL = "ALTER TABLE s ADD w int; UPDATE s SET w = 1"
 ALL, HIGH, CONFLICT = "k FROM s", "k FROM s WHERE k >= 5", "40001"
+REQUIRE = "UPDATE s SET v = 1; ALTER TABLE s ALTER v SET NOT NULL"
 WARNED = "warned"
 # The tables, the change, the query, its result, and another one that is allowed without the history.
 CASES = [
@@ -29,10 +30,12 @@ CASES = [
     (PLAIN, "ALTER TABLE s RENAME v TO u; ALTER TABLE s ADD w text NOT NULL DEFAULT 'a';" + WRITE, "w FROM s", ["a"]),
     (PLAIN, "UPDATE s SET v = 1; COMMIT; ALTER TABLE s RENAME k TO j", "v FROM s", [None]),
     (PLAIN, BACKFILL, ALL, [5]),
-    (PLAIN, BACKFILL, "w FROM s", CONFLICT, [None, WARNED]),
-    (PLAIN, BACKFILL + "; COMMIT; ALTER TABLE s DROP v", "s::text FROM s", CONFLICT, ["(5,)", WARNED]),
-    (PLAIN, "ALTER TABLE s ADD w int DEFAULT 1; UPDATE s SET w = NULL", "w FROM s", CONFLICT, [1, WARNED]),
-    (PLAIN, "UPDATE s SET v = 1; ALTER TABLE s ALTER v SET NOT NULL", "v FROM s", CONFLICT),
+    (PLAIN, BACKFILL, "w FROM s", [None, WARNED]),
+    (PLAIN, BACKFILL + "; COMMIT; ALTER TABLE s DROP v", "s::text FROM s", ["(5,)", WARNED]),
+    (PLAIN, "ALTER TABLE s ADD w int DEFAULT 1; UPDATE s SET w = NULL", "w FROM s", [1, WARNED]),
+    (PLAIN, REQUIRE, ALL + " WHERE v IS NULL", [5]),
+    (PLAIN + "CREATE INDEX ON s (v)", REQUIRE, "v FROM s", CONFLICT),
+    (PLAIN, "CREATE MATERIALIZED VIEW m AS TABLE s", "k FROM m", [WARNED], CONFLICT),
     (PLAIN, "ALTER TABLE s ALTER v TYPE text USING 'x'", "v FROM s", CONFLICT),
     (PLAIN, "DELETE FROM s; COMMIT; ALTER TABLE s ALTER k TYPE text;" + WRITE, "k::text FROM s", CONFLICT),
     (PLAIN, "TRUNCATE s;" + WRITE, ALL, [5]),
@@ -52,8 +55,8 @@ CASES = [
      DETACH + "INSERT INTO n TABLE low; ALTER TABLE s ATTACH PARTITION n FOR VALUES FROM (0) TO (5)", ALL, [2, 5, WARNED]),
     (RANGES, REWRITE, HIGH, [5]),
     (RANGES, REWRITE, "count(*) FROM low", CONFLICT),
-    (RANGES, BACKFILL, "w FROM s", CONFLICT, [None, None, WARNED]),
-    (RANGES, BACKFILL, "w FROM low", CONFLICT, [None, WARNED]),
+    (RANGES, BACKFILL, "w FROM s", [None, None, WARNED]),
+    (RANGES, BACKFILL, "w FROM low", [None, WARNED]),
     (DEFAULT, WRITE + "DROP TABLE low", HIGH, [5, 10]),
     (DEFAULT, WRITE + "DROP TABLE rest", ALL + " WHERE k < 10", [1, 5]),
     (DEFAULT, DETACH + "INSERT INTO s TABLE low", ALL, [5, 10, WARNED]),
