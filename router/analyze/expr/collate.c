@@ -5,6 +5,7 @@
  */
 #include "catalog/collation.h"
 
+#include "analyze/execute_right.h"
 #include "analyze/strict_sql.h"
 #include "collate.h"
 #include "row_collation.h"
@@ -392,7 +393,8 @@ static struct status *case_in(struct analyzer *z, uint32_t collation, struct exp
         return NULL;
     }
     for (int i = 0; i < 2; i++) {
-        sides[i] = fold(z, call_in(z, locale, FUNC_ID_COLLATED_LOWER, TYPE_TEXT, e->args[i], NULL));
+        sides[i] = call_in(z, locale, FUNC_ID_COLLATED_LOWER, TYPE_TEXT, e->args[i], NULL);
+        sides[i] = execute_allows_folding(z->env, e) ? fold(z, sides[i]) : sides[i];
     }
     const char *like = e->func->op[0] == '!' ? "!~~" : "~~";
     return IMPLIED(z, make_op(z, like, sides[0], sides[1], e->location, io));

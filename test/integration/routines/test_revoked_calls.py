@@ -23,7 +23,8 @@ SETUP = """
     CREATE FUNCTION wrapper(int) RETURNS int IMMUTABLE LANGUAGE sql AS 'SELECT $1 # 0';
     CREATE OPERATOR !!! (RIGHTARG = int, FUNCTION = secret); CREATE DOMAIN checked int CHECK (abs(VALUE) IS DISTINCT FROM 99);
     ALTER DEFAULT PRIVILEGES FOR ROLE owner GRANT ALL ON TABLES TO other"""
-FUNCTIONS = "abs(int), int4xor(int, int), float4(int), int2eq(int2, int2), secret(int), bit_or(int), jsonb_extract_path, int2lt, initcap"
+FUNCTIONS = ("abs(int), int4xor(int, int), float4(int), int2eq(int2, int2), secret(int), bit_or(int),"
+             "jsonb_extract_path, int2lt, initcap, texticlike")
 # Each is an integer expression of the integer @.
 USES = {
     "function": "abs(@)", "operator": "(@ # 0)", "cast": "(@::float4::int)", "user_function": "secret(@)",
@@ -96,6 +97,7 @@ PLACES = {
                 "CREATE INDEX ON t ((j['a']))", "SELECT (id, id) < (id, id) FROM t", "SELECT a # NULL FROM t",
                 "DELETE FROM t WHERE ctid = '(0,1)'", "DECLARE c CURSOR FOR TABLE t FOR UPDATE; FETCH c; DELETE FROM t WHERE CURRENT OF c",
                 "WITH w AS (SELECT <a> FROM t) SELECT", "WITH w AS (UPDATE t SET a = <a>) SELECT", "SELECT EXISTS (SELECT a # 0 FROM t)",
+                """ALTER TABLE t ADD c bool DEFAULT ('A' ILIKE 'a' COLLATE "C")""",
                 "SELECT id === ANY (ARRAY[id]) FROM t", 'ALTER TABLE t ALTER j TYPE text USING initcap(j::text COLLATE "C")',
                 "CREATE TABLE u (a int); CREATE INDEX ON u (a) WHERE a = secret(1)", f"{PARENT} ((a + secret(1)))",
                 "CREATE TABLE u AS SELECT 'ok'::mood", "CREATE VIEW u AS SELECT '{ok}'::mood[]",
