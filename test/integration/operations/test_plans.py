@@ -29,8 +29,7 @@ PATIENCE_S = 60
 ROWS = 5000
 SUSPECT_S = 11  # after its last call, a statement is no longer looked at for that reason
 CALLS = 12  # enough to be judged
-# A worse plan must also take longer. Without work for each row, a scan takes less than a round trip on a busy machine.
-COSTLY = "md5(rpad(note, 300)) IS NOT NULL"
+DELAY = "(SELECT pg_sleep(coalesce(current_setting('test.delay', true), '0')::float8)) IS NOT NULL"  # see slow_down()
 
 
 def one(db, sql, args=None):
@@ -79,6 +78,14 @@ def regressions(db, part):
     return query(db, "SELECT cause FROM sherd_plan_regressions WHERE strpos(query, %s) > 0", [part])
 
 
+def slow_down(db, part):
+    """Makes the session's statements with DELAY take more than twice as long as the calls of the first plan did.
+
+    A worse plan must also take longer, and on a busy machine an index lookup can take as long as a scan."""
+    mean_ms = history(db, part, "mean_exec_time")[0][0]
+    query(db, f"SET test.delay = {(2 * mean_ms + 2) / 1000}")
+
+
 def reads_of(db, sql):
     """The rows that shards read for one call, wherever it runs."""
     used = "SELECT sum(rows_read) FROM sherd_usage"
@@ -95,7 +102,7 @@ def alerts(c):
 
 def the_steps_of_the_page(c):
     apps = [c.connect(n) for n in (1, 2, 3)]
-    sql = f"SELECT max(note) FROM orders WHERE {COSTLY} AND shop = 1 AND customer = {{}} AND note <> 'private'"
+    sql = f"SELECT max(note) FROM orders WHERE {DELAY} AND shop = 1 AND customer = {{}} AND note <> 'private'"
     query(c.admin, "CREATE ROLE operator IN ROLE pg_read_all_stats; ALTER TABLE orders OWNER TO operator")
     operator = c.connect(3)
     query(operator, "SET ROLE operator")
@@ -107,6 +114,8 @@ def the_steps_of_the_page(c):
     work(CALLS)
     mislead(c.admin, "orders")
     await_plan(apps, sql.format(1), "orders_shop")
+    for db in apps:
+        slow_down(db, "max(note) FROM orders")
     work(3)
     expect(not query(operator, STEPS[0]), "three calls are judged")
     work(CALLS)
@@ -144,9 +153,11 @@ def the_steps_of_the_page(c):
 def causes_and_recovery(c):
     """Each phase runs on another node, so no loop sees a change by itself."""
     apps = [c.connect(n) for n in (1, 2, 3)]
-    sql = f"SELECT min(note) FROM orders WHERE {COSTLY} AND shop = 1 AND customer = 5"
+    sql = f"SELECT min(note) FROM orders WHERE {DELAY} AND shop = 1 AND customer = 5"
     for db, setting, found in (apps[0], "on", []), (apps[1], "off", [("settings",)]), (apps[2], "on", []):
         query(db, f"SET sherd.use_indexes = {setting}")
+        if found:
+            slow_down(db, "min(note)")
         for _ in range(CALLS):
             query(db, sql)
         expect(regressions(c.admin, "min(note)") == found, history(c.admin, "min(note)"))
@@ -161,10 +172,11 @@ def interrupted_calls_count(c):
     query(c.admin, "CREATE ROLE limited LOGIN; GRANT SELECT ON orders TO limited; ALTER ROLE limited SET sherd.max_rows_read = 3000")
     db = psycopg2.connect(host="127.0.0.1", port=c.sql_port(1), user="limited", dbname="sherd")
     db.autocommit = True
-    sql = f"SELECT count(note) FROM orders WHERE {COSTLY} AND shop = 1 AND customer = 5"
+    sql = f"SELECT count(note) FROM orders WHERE {DELAY} AND shop = 1 AND customer = 5"
     for _ in range(CALLS):
         query(db, sql)
     query(db, "SET sherd.use_indexes = off")
+    slow_down(db, "count(note)")
     for _ in range(CALLS):
         refused(db, sql, "53400")
     expect(history(db, "count(note)", "calls, interrupted") == [(CALLS, 0), (0, CALLS)], history(db, "count(note)"))
@@ -190,12 +202,13 @@ def two_plans_for_different_values(c):
     for tenants in range(1, CALLS + 1), [0] * CALLS, [1], [0] * CALLS:  # The large tenant first comes after new statistics.
         query(db, "ANALYZE events") if tenants != [1] else None
         for tenant in tenants:
-            query(db, f"SELECT max(note) FROM events WHERE {COSTLY} AND tenant = {tenant}")
+            query(db, f"SELECT max(note) FROM events WHERE {DELAY} AND tenant = {tenant}")
         expect(not regressions(db, "FROM events"), history(db, "FROM events"))
+        slow_down(db, "FROM events")
     expect(history(db, "FROM events") == [("first plan", True, CALLS + 1), ("other values", True, 2 * CALLS)], history(db, "FROM events"))
     query(db, "DROP INDEX events_tenant_idx")  # The large tenant's plan takes over the others.
     for tenant in [*range(1, CALLS + 1)] * 2:
-        query(db, f"SELECT max(note) FROM events WHERE {COSTLY} AND tenant = {tenant}")
+        query(db, f"SELECT max(note) FROM events WHERE {DELAY} AND tenant = {tenant}")
     expect(history(db, "FROM events", "cause, in_use") == [("first plan", False), ("schema change", True)], history(db, "FROM events"))
     expect(regressions(db, "FROM events") == [("schema change",)], history(db, "FROM events"))
 
