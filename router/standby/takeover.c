@@ -30,7 +30,8 @@ enum {
 /* Commits what has gathered in d, if it is much or if this is the end. */
 static struct status *flush(struct ddl *d, const struct site_run *run, bool is_last)
 {
-    size_t items = d->change.txn.n_puts + d->change.txn.n_deletes;
+    const Sherd__V1__MetaTxnRequest *txn = &d->change.txn;
+    size_t items = txn->n_puts + txn->n_deletes + txn->n_delete_prefixes;
     if (items == 0 || (items < ITEMS_A_CHANGE && !is_last)) {
         return NULL;
     }

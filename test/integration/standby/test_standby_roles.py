@@ -307,6 +307,7 @@ def scheduled_jobs(stack):
         since = primary.sql("SELECT now()")[0]
         if primary is b:
             await_that(lambda since=since: b.sql("SELECT 1 FROM runs WHERE at > %s", since), "the short job has run", PATIENCE_S)
+            await_that(lambda: b.sql("SELECT 1 FROM cron.job_run_details WHERE jobid = 1 OFFSET 1"), "the slow job runs again", PATIENCE_S)
     await_that(lambda: a.sql("SELECT status FROM cron.job_run_details WHERE jobid = 1 ORDER BY runid")
                == [("failed",), ("failed",), ("running",)], "the interrupted runs have ended", PATIENCE_S)
     same(a.sql("SELECT array_agg(at) FROM runs GROUP BY date_trunc('minute', at) HAVING count(*) > 1"), [])
