@@ -60,7 +60,10 @@ static bool is_repeated(const struct key_desc *key, int column)
 
 static bool may_be_null(const struct key_desc *key, const struct access_path *path, int column)
 {
-    return !key->table->table->columns[key->parts[column].ordinal]->not_null &&
+    const Sherd__V1__TableDesc *t = key->table->table;
+    uint64_t snapshot = key->p->env->old_snapshot; /* Its rows may be older than a NOT NULL. */
+    bool is_newer = snapshot != 0 && t->changed_at > snapshot && !path->scan->index->primary;
+    return (is_newer || !t->columns[key->parts[column].ordinal]->not_null) &&
            (path->facts.not_null >> column & 1) == 0;
 }
 

@@ -12,6 +12,7 @@
 #include "ddl/access/access.h"
 #include "ddl/package/members.h"
 #include "ddl/publication/publication.h"
+#include "ddl/rows.h"
 #include "ddl/type/type.h"
 #include "fill_snapshot.h"
 #include "router_internal.h"
@@ -35,6 +36,7 @@ struct status *fill_by_insert(struct ddl *d, const struct query_source *insert, 
     struct op *none = NULL;
     struct exec x = *d->x;
     x.env.role = d->role; /* the query is the user's */
+    x.env.old_snapshot = has_fixed_snapshot(d) ? txn_start(x.txn) : x.env.old_snapshot;
     struct status *st = plan_source(d->f, &x.env, insert, &plan);
     st = st == NULL ? rights_check(plan_rights(plan), d->catalog) : st;
     const struct plan_dep *deps = NULL;

@@ -171,16 +171,14 @@ static uint64_t filled_at(struct table_versions all, const Sherd__V1__TableDesc 
     return all.v[first]->readable_since == 0 ? all.v[first]->changed_at : 0;
 }
 
-/* Plans rely on NOT NULL only in the keys of indexes and partitions. */
-static bool may_be_key(const Sherd__V1__TableDesc *t, size_t ordinal)
+/* A plan for an old snapshot relies on NOT NULL only in the primary key. */
+static bool is_in_primary_key(const Sherd__V1__TableDesc *t, size_t ordinal)
 {
-    bool may = t->parent_id != 0;
-    for (size_t i = 0; i < t->n_indexes; i++) {
-        for (size_t k = 0; k < t->indexes[i]->n_columns; k++) {
-            may |= t->indexes[i]->columns[k]->ordinal == ordinal;
-        }
+    bool is = false;
+    for (size_t k = 0; k < t->indexes[0]->n_columns; k++) {
+        is |= t->indexes[0]->columns[k]->ordinal == ordinal;
     }
-    return may;
+    return is;
 }
 
 static struct status *lacks_values(struct fill_check *x, struct table_versions all,
@@ -192,7 +190,7 @@ static struct status *lacks_values(struct fill_check *x, struct table_versions a
     for (size_t i = 0; i < t->n_columns && !*out; i++) {
         const Sherd__V1__ColumnDesc *c = t->columns[i];
         bool was_required = old != NULL && i < old->n_columns && old->columns[i]->not_null;
-        bool is_newly_required = c->not_null && !was_required && may_be_key(t, i);
+        bool is_newly_required = c->not_null && !was_required && is_in_primary_key(t, i);
         uint64_t at = filled_at(all, old, i);
         if ((at == 0 && !is_newly_required) || c->dropped || c->is_virtual ||
             !is_column_read(x->plan, t, c->name)) {
