@@ -594,6 +594,11 @@ static struct status *select_from_rows(struct analyzer *z, struct scope *sc,
     TRY(order_by_key_columns(&q));
     TRY(distinct_on(&q));
     TRY(group_clause(&q));
+    for (int i = 0; items != NULL && i < nitems; i++) {
+        for (int k = 0; k < q.ngroups; k++) {
+            items[i] = expr_equal(q.groups[k], q.t.exprs[i]) ? NULL : items[i];
+        }
+    }
     sc->in_having = true;
     if (s->having_clause != NULL) {
         TRY(analyze_cond(z, sc, s->having_clause, "HAVING", &q.having));
@@ -612,9 +617,10 @@ static struct status *select_from_rows(struct analyzer *z, struct scope *sc,
     TRY(result_rels(&q, &vars));
     bool is_plain = s->n_distinct_clause == 0 && s->n_group_clause == 0 && q.having == NULL &&
                     !sc->has_agg && sc->nwindow_calls == 0 && sc->nsrfs == 0;
-    for (int i = 0; items != NULL && is_plain && i < nitems; i++) {
+    bool compares_all = s->n_distinct_clause > 0 && q.non == 0;
+    for (int i = 0; items != NULL && !compares_all && i < nitems; i++) {
         if (items[i] != NULL && !is_key(&q, i)) {
-            select_item_is_output(items[i], vars[i], vars);
+            select_item_is_output(z, items[i], vars[i], vars, is_plain);
         }
     }
     out->rel = q.rel;
@@ -983,6 +989,9 @@ static struct status *setop_combine(struct analyzer *z, const PgQuery__SelectStm
         TRY(collate_set_column(z, l.outs[i], r.outs[i], so->setop != SETOP_UNION_ALL, so->vars[i]));
     }
     *out = (struct block){.rel = so, .nouts = n, .outs = so->vars, .names = l.names};
+    if (so->setop == SETOP_UNION_ALL && !recurses) {
+        select_items_link(z, out, 2, (struct block[]){l, r}, NULL);
+    }
     return NULL;
 }
 

@@ -5,6 +5,9 @@
  * The functions of each select list item are noted apart from the statement's. At the end they join
  * those, unless the item is known to be unread: it is nothing but an output of a query in FROM, and
  * only unread items name it.
+ *
+ * A plan may compute an unread column of a WITH query, a UNION ALL or a grouping all the same. There,
+ * only built-in operators and casts are exempt.
  */
 #ifndef ROUTER_ANALYZE_UNREAD_COLUMNS_H
 #define ROUTER_ANALYZE_UNREAD_COLUMNS_H
@@ -19,7 +22,13 @@ struct status *select_items_analyze(struct analyzer *z, struct scope *sc,
                                     const PgQuery__SelectStmt *s, struct target_list *out,
                                     struct select_item ***out_items) STATUS_MUST_CHECK;
 /* The item's own query uses it for nothing but `var`, which is one of the block's `outs`. */
-void select_item_is_output(struct select_item *item, int var, const int *outs);
+void select_item_is_output(struct analyzer *z, struct select_item *item, int var, const int *outs,
+                           bool is_plain);
+/* Keeps the functions noted since waiver_begin(). select_items_link() notes them for each reference. */
+void select_items_end_cte(struct analyzer *z, const struct cte *cte);
+/* The columns of `to` are those of n other blocks: the sides of a UNION ALL, or the query of `cte`. */
+void select_items_link(struct analyzer *z, const struct block *to, int n, const struct block *from,
+                       const struct cte *cte);
 /* The outputs of the block are read only by their names, as those of an item of FROM are. */
 void select_items_in_from(struct analyzer *z, const struct block *b);
 /* Adds the functions of the items that may be read to z->env->routines->rights. */

@@ -18,6 +18,7 @@
 #include "analyze_limits.h"
 #include "analyze/expr/parameters.h"
 #include "rel_facts.h"
+#include "unread_columns.h"
 
 enum { LAZY_QUERIES_MAX = 100 };
 
@@ -291,9 +292,12 @@ static struct status *cte_analyze(struct analyzer *z, struct cte *c)
     *slot = c;
     const struct place *around_place = z->place, inside = {"a subquery", around_place};
     z->place = c->is_inside ? &inside : around_place;
+    struct routine_right *before = waiver_begin(z->env);
     struct status *st = is_select(c->query)
                             ? analyze_select(z, around, c->query->select_stmt, &b, &sub)
                             : write_block(z, c, around, &b);
+    select_items_end_cte(z, c);
+    waiver_end(z->env, before, WAIVE_NOTHING);
     *slot = first;
     z->place = around_place;
     z->open_cte = c->around;
@@ -398,6 +402,9 @@ struct status *from_cte(struct analyzer *z, struct scope *sc, const PgQuery__Ran
         z->q->vars[r->vars[i]].ctid = v->ctid;
     }
     struct block b = {.rel = r, .nouts = c->nouts, .outs = r->vars, .names = c->names};
+    if (r->kind == REL_CTE) {
+        select_items_link(z, &b, 1, &(struct block){.nouts = c->nouts, .outs = c->outs}, c);
+    }
     struct nsitem *it = item_of_block(z, &b, c->name);
     it->rel = r->kind == REL_WORK ? r : NULL;
     it->nhidden = r->kind == REL_WORK ? search_added(c) : 0;

@@ -4,6 +4,7 @@
  */
 #include "extension.h"
 
+#include "analyze/strict_sql.h"
 #include "base/scoped.h"
 #include "catalog/extensions/extension_row_types.h"
 #include "catalog/names.h"
@@ -174,6 +175,29 @@ static struct status *install(struct ddl *d, enum extension e, const char *schem
     return NULL;
 }
 
+/* PostgreSQL applies the defaults of the superuser who runs the script of an extension. */
+static struct status *warn_of_default_privileges(struct ddl *d, const char *name)
+{
+    const struct plan_env *env = &d->x->env;
+    const char *user = arena_strndup(d->a, env->user.data, env->user.len);
+    uint32_t creator = d->role == 0 ? role_of_owner(d->catalog, user) : ROLE_FIRST;
+    const Sherd__V1__AccessDesc *defaults = catalog_access(
+        d->catalog, (struct access_id){ACL_DEFAULTS | ACL_FUNCTION, creator, 0, env->database_id});
+    struct acl list = acl_stored(d->a, defaults);
+    bool is_public = defaults == NULL;
+    for (int i = 0; i < list.n; i++) {
+        is_public |= list.v[i].grantee == 0;
+    }
+    if (is_public) {
+        return NULL;
+    }
+    struct status *warning = status_sql(
+        INVALID, "01000",
+        "default privileges do not apply to the built-in functions of extension \"%s\"", name);
+    return warn_unless_strict(
+        env, status_hint(warning, "To restrict a function, revoke EXECUTE on it from PUBLIC."));
+}
+
 /* Built-in extensions are trusted, and have one version. */
 static struct status *create_built_in(struct ddl *d, enum extension e,
                                       const struct extension_request *request)
@@ -194,6 +218,7 @@ static struct status *create_built_in(struct ddl *d, enum extension e,
         uint32_t id = 0;
         TRY(extension_require(d, extension_def(def->required)->name, request, &id));
     }
+    TRY(warn_of_default_privileges(d, def->name));
     TRY(install(d, e, e == EXTENSION_PG_CRON ? "pg_catalog" : request->schema));
     TRY(ddl_apply(d));
     if (e == EXTENSION_POSTGIS) {

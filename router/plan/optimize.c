@@ -739,6 +739,7 @@ static struct rel *inline_cte(struct planner *p, struct rel *r)
     pr->exprs = ARENA_ARRAY(p->a, struct expr *, r->nvars + 1);
     for (int i = 0; i < r->nvars; i++) {
         pr->exprs[i] = query_column(p->q, c->outs[i]);
+        p->q->vars[c->outs[i]].reads--; /* It only passes the column on: see unread_columns.h. */
     }
     return pr;
 }

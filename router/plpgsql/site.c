@@ -10,6 +10,7 @@
 #include "base/mem.h"
 #include "plan/simplify.h"
 #include "router/trigger.h"
+#include "session/routine/sealed.h"
 
 #include <stdlib.h>
 
@@ -602,7 +603,7 @@ static struct pl_binding *take_binding(const struct pl_frame *fr, struct pl_site
             continue;
         }
         *link = b->next;
-        if (fits && (is_checked || plan_is_valid(b->plan, fr->env.catalog))) {
+        if (fits && (is_checked || plan_is_reusable(b->plan, fr->env.catalog))) {
             return b;
         }
         binding_unref(b);

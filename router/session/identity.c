@@ -4,6 +4,7 @@
 #include "catalog/objects.h"
 #include "internal.h"
 #include "session/routine/restricted.h"
+#include "session/routine/sealed.h"
 #include "schema/catalog_lease.h"
 #include "schema/schema_log.h"
 
@@ -251,6 +252,9 @@ struct status *identity_may_become(struct session *s, const char *setting, const
 static struct status *judge_plan(struct session *s, const struct catalog *c, const void *what)
 {
     const struct rights *r = plan_rights(what);
+    if (session_is_sealed(s)) {
+        return sealed_check_rights(s, what, c);
+    }
     return identity_of(s, c)->role == ROLE_GONE && r->role != ROLE_GONE
                ? status_sql(DENIED, "42501", "permission denied: the session has lost its role")
                : rights_check(plan_rights(what), c);

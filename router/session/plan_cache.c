@@ -23,6 +23,7 @@
 #include "current_names.h"
 #include "schema/catalog_lease.h"
 #include "stats/stats.h"
+#include "session/routine/sealed.h"
 
 #include <xxhash.h>
 
@@ -170,7 +171,7 @@ struct plan *plan_cache_get(struct plan_cache *c, const struct plan_env *env, st
     if (e == NULL) {
         return NULL;
     }
-    if (!plan_is_valid(e->plan, env->catalog) || !plan_stats_are_current(env->router, e->plan)) {
+    if (!plan_is_reusable(e->plan, env->catalog) || !plan_stats_are_current(env->router, e->plan)) {
         entry_remove(c, e);
         return NULL;
     }

@@ -13,6 +13,7 @@
 #include "base/mem.h"
 #include "plan/explain_options.h"
 #include "stats/stats.h"
+#include "session/routine/sealed.h"
 
 #include <pg_query/pg_query.pb-c.h>
 
@@ -113,7 +114,7 @@ static bool has_valid_plan(struct session *s, struct prepared *p, uint64_t *out_
     session_env(s, c, &env);
     bool is_valid = p->plan != NULL && plan_is_for_role(p->plan, &env) &&
                     plan_has_path(p->plan, env.search_path, env.search_path_count) &&
-                    plan_is_valid(p->plan, c) && plan_is_for(p->plan, &s->io) &&
+                    plan_is_reusable(p->plan, c) && plan_is_for(p->plan, &s->io) &&
                     plan_stats_are_current(s->router, p->plan) &&
                     (!env.avoids_plan_cache || !prepared_means_the_same(s, p));
     *out_revision = catalog_revision(c);

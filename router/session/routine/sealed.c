@@ -4,11 +4,13 @@
 #include "inner.h"
 #include "routine_frame.h"
 
+#include "analyze/rights.h"
 #include "analyze/routine/index_code.h"
 #include "base/mem.h"
 #include "base/scoped.h"
 #include "catalog/acl.h"
 #include "catalog/names.h"
+#include "plan/pnode.h"
 #include "session/session_internal.h"
 
 static struct status *apply_settings(struct session *s)
@@ -99,6 +101,35 @@ bool sealed_forbids_handler(const struct session *s, const struct status *error)
 {
     return s->seal != NULL && (error->code == STATUS_DENIED || error->code == STATUS_LIMIT ||
                                strcmp(error->sqlstate, "42P17") == 0);
+}
+
+struct status *sealed_check_rights(const struct session *s, const struct plan *p,
+                                   const struct catalog *c)
+{
+    struct rights *r = plan_rights(p);
+    if (!status_consume(rights_check(r, c))) {
+        return NULL;
+    }
+    struct actor writer = {c, r->database, s->seal->writer != 0 ? s->seal->writer : ROLE_FIRST};
+    for (const struct rights_use *u = r->first; u != NULL; u = u->next) {
+        /* The writer lends nothing to a SECURITY DEFINER function. */
+        if (u->kind != ACL_FUNCTION || u->id >= OID_FIRST_OF_USERS || s->identity.deputy != 0 ||
+            status_consume(acl_need_on(writer, ACL_FUNCTION, u->id, RIGHT_EXECUTE))) {
+            TRY(acl_need_on((struct actor){c, r->database, u->as.role}, u->kind, u->id, u->needs));
+        }
+    }
+    return NULL;
+}
+
+bool plan_is_reusable(const struct plan *p, const struct catalog *c)
+{
+    for (int i = 0; p->revision != catalog_revision(c) && i < p->ndeps; i++) {
+        const Sherd__V1__TableDesc *t = catalog_table_by_id(c, p->deps[i].id);
+        if (t != NULL && t->index_code != NULL) {
+            return false;
+        }
+    }
+    return plan_is_valid(p, c);
 }
 
 bool session_is_sealed(const struct session *s)

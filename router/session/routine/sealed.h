@@ -15,6 +15,14 @@ extern const struct seal_hooks sealed_hooks;
  * could end otherwise another time, or outside of the seal. */
 bool sealed_forbids_handler(const struct session *s, const struct status *error);
 
+/* rights_check() in a sealed session. For a built-in function, the writer's privilege is enough. */
+struct status *sealed_check_rights(const struct session *s, const struct plan *p,
+                                   const struct catalog *c) STATUS_MUST_CHECK;
+
+/* plan_is_valid() for a new statement. Seals keep the privileges of their plan's catalog, so a plan that
+ * may have some is not reused with another catalog. */
+bool plan_is_reusable(const struct plan *p, const struct catalog *c);
+
 bool session_is_sealed(const struct session *s);
 
 #endif

@@ -102,6 +102,18 @@ PLACES = {
                 "CREATE TABLE u (a int); CREATE INDEX ON u (a) WHERE a = secret(1)", f"{PARENT} ((a + secret(1)))",
                 "CREATE TABLE u AS SELECT 'ok'::mood", "CREATE VIEW u AS SELECT '{ok}'::mood[]",
                 "ALTER TABLE t ADD c bool DEFAULT has_sequence_privilege('seq', 'usage') CHECK (c = (user = 'sherd'))"]),
+    "key_body": (TABLE + "CREATE FUNCTION f(a int) RETURNS int IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN a # 0; END';"
+                 "CREATE INDEX ON t (f(a), wrapper(a))", ["INSERT INTO t VALUES (2, 2)", "UPDATE t SET a = 2", "REINDEX TABLE t"]),
+    "unread": (TABLE, [f"{reader} {column} FROM {source} s" for column in ("id", "x") for reader, source in [
+        ("WITH w AS (SELECT id, a # 0 AS x FROM t), u AS (TABLE w) SELECT", "u"),
+        ("WITH w AS MATERIALIZED (SELECT id, a # 0 AS x FROM t) SELECT", "w"),
+        ("SELECT", "(SELECT id, a # 0 AS x FROM t UNION ALL SELECT 1, 2)"),
+        ("SELECT", "(SELECT id, sum(a # 0) AS x FROM t GROUP BY 1)"),
+        ("SELECT", "(SELECT count(*) AS id, a # 0 AS x FROM t GROUP BY 2)"),
+        ("SELECT", "(SELECT rank() OVER () AS id, a # 0 AS x FROM t)"),
+        ("SELECT", "(SELECT 1 AS id, (SELECT a # 0 FROM t) AS x)"),
+        ("WITH w AS (SELECT FROM t WHERE secret(a) > 0) SELECT", "(SELECT (SELECT 1 FROM w) AS id, (SELECT 2 FROM w) AS x)"),
+    ]]),
 }
 # Patterns of "place use role: statement" that PostgreSQL refuses, and that need no privilege here because they make no new call.
 NOT_EVALUATED = re.compile("|".join([
@@ -113,7 +125,7 @@ NOT_EVALUATED = re.compile("|".join([
 # The reverse: calls that PostgreSQL does not make, or makes as another role.
 STRICTER = re.compile("|".join([
     r"(generated|domain_check) (user_\w+|wrapper|sequence) .*: UPDATE t SET b = 2",  # All of the row is computed and checked again.
-    r"(index|predicate|partition_key) wrapper .*: (INSERT|COPY|UPDATE|DELETE|MERGE) .*",  # A key's functions run as the table's owner.
+    r"(index|predicate|partition_key) wrapper (owner|other): (UPDATE|DELETE) .*",  # The old key is computed again.
 ]))
 # Here PostgreSQL keeps a folded constant for the session, so its answer depends on who came first.
 CACHED = {(place, "constant") for place in ("index", "predicate", "statistics", "domain_check", "partition_key")}
@@ -192,6 +204,15 @@ def check_maintenance(ours):
         expect(not findings, f"{role} finds {findings}")
 
 
+def check_cached_keys(ours):
+    """GRANT and REVOKE reach the body of an index's function in a cached plan."""
+    expect(ours.define(PLACES["key_body"][0] + "; PREPARE put AS INSERT INTO t VALUES (2, 2)") == "ok", "the definition")
+    for role, (change, wanted) in itertools.product(ROLES[:2], [("GRANT trusted TO", "ok"), ("REVOKE trusted FROM", "42501")]):
+        query(ours.conn, f"{change} {role}")
+        for sql in "EXECUTE put", "INSERT INTO t VALUES (2, 2)":
+            expect(ours.attempt("other", sql) == wanted, f"{sql} after {change} {role}")
+
+
 def check_row_filter(ours):
     """The consumer of a publication needs EXECUTE for its row filter."""
     query(ours.conn, "RESET ROLE; ALTER ROLE other REPLICATION; CREATE TABLE sent (a int PRIMARY KEY);"
@@ -204,6 +225,13 @@ def check_row_filter(ours):
     expect(ours.attempt("other", peek) == "ok", "the row filter after a GRANT")
 
 
+def check_extension_defaults(ours):
+    query(ours.conn, "CREATE EXTENSION citext; ALTER DEFAULT PRIVILEGES REVOKE EXECUTE ON FUNCTIONS FROM PUBLIC; CREATE EXTENSION hstore")
+    warnings = [n for n in ours.conn.notices if "default privileges do not apply" in n]
+    expect(len(warnings) == 1 and "hstore" in warnings[0], f"warnings: {warnings}")
+    expect(ours.attempt("sherd", "SET sherd.strict_sql = on; CREATE EXTENSION pgcrypto") == "0A000", "strict default privileges")
+
+
 def main():
     names = set(sys.argv[1:]) - {"--long"}
     pairs = itertools.product(PLACES, USES) if sys.argv[1:] else zip(PLACES, itertools.cycle(list(USES)[:3]))
@@ -213,8 +241,10 @@ def main():
         cached = ours.revoke()
         expect(set(cached) == {"42501"}, f"cached plans: {cached}")
         differs = [x for pair in pairs if pair not in CACHED and (not names or names & set(pair)) for x in compare(ours, theirs, *pair)]
+        check_cached_keys(ours)
         check_maintenance(ours)
         check_row_filter(ours)
+        check_extension_defaults(ours)
     print(f"{len(differs)} statements, {sum(differs)} differences")
     return int(any(differs) or not differs)
 
