@@ -805,6 +805,10 @@ def synchronized_slot(source, cluster):
         try:
             there = psycopg2.connect(f"{pair.conninfo} port={port}")
             there.autocommit = True
+            # Without this setting the slot can get ahead of the standby, which then refuses to synchronize it.
+            query(pair.there, "ALTER SYSTEM SET synchronized_standby_slots = 'standby'")
+            query(pair.there, "SELECT pg_reload_conf()")
+            await_that(lambda: query(pair.there, "SHOW synchronized_standby_slots") == [("standby",)], "the reload", PATIENCE_S)
             pair.alter(f"CONNECTION '{pair.conninfo} host=127.0.0.1,127.0.0.1 port={primary.port},{port}'")
 
             def is_synchronized():
