@@ -147,17 +147,61 @@ static bool is_risky(const struct rel *r)
     return is;
 }
 
+/* Whether the condition requires the column to equal a value that is the same for all rows. */
+static bool fixes_column(const struct expr *cond, int var)
+{
+    bool does = false;
+    for (int i = 0; i < cond->nargs && !does; i++) {
+        const struct expr *e = cond->args[i];
+        if (cond->kind == EXPR_AND) {
+            does = fixes_column(e, var);
+        } else if (expr_is_op(cond, "=")) {
+            e = e->kind == EXPR_CALL && e->func->is_cast && call_cannot_fail(e) ? e->args[0] : e;
+            does = e->kind == EXPR_COLUMN && e->index == var &&
+                   !expr_has_kind(cond->args[1 - i], EXPR_COLUMN);
+        }
+    }
+    return does;
+}
+
+static bool fixes_key(const struct rel *filter, const Sherd__V1__IndexDesc *ix)
+{
+    const struct rel *t = filter->left;
+    bool does = (ix->unique || ix->primary) && ix->where_sql[0] == '\0';
+    for (size_t k = 0; k < ix->n_columns && does; k++) {
+        uint32_t ordinal = ix->columns[k]->ordinal;
+        does = false;
+        for (int i = 0; i < filter->nconds && ordinal < t->table->n_columns; i++) {
+            does |= fixes_column(filter->conds[i], t->col_vars[ordinal]);
+        }
+    }
+    return does;
+}
+
+static bool has_at_most_one_row(const struct rel *r)
+{
+    while (r->kind == REL_PROJECT || r->kind == REL_SORT) {
+        r = r->left;
+    }
+    if (r->kind == REL_LIMIT) {
+        return r->limit != NULL && !r->with_ties && r->limit->kind == EXPR_CONST &&
+               !r->limit->value.is_null && r->limit->value.i <= 1;
+    }
+    bool has = r->kind == REL_ONE || (r->kind == REL_AGG && r->ngroups + r->nsets == 0);
+    if (r->kind == REL_FILTER && r->left->kind == REL_TABLE && r->left->table->n_heirs == 0) {
+        for (size_t i = 0; i < r->left->table->n_indexes; i++) {
+            has |= fixes_key(r, r->left->table->indexes[i]);
+        }
+    }
+    return has;
+}
+
 bool subquery_needs_guard(const struct query *q, const struct expr *e)
 {
     bool needs = false;
     if (e->kind == EXPR_SUBPLAN) {
-        const struct rel *all = q->subplans[e->index]->rel;
-        const struct rel *r = all;
-        while (r->kind == REL_PROJECT) {
-            r = r->left;
-        }
-        bool is_one_row = r->kind == REL_ONE || (r->kind == REL_AGG && r->ngroups + r->nsets == 0);
-        needs = (!is_one_row && e->subkind != SUBPLAN_EXISTS) || is_risky(all);
+        const struct rel *r = q->subplans[e->index]->rel;
+        needs = (e->subkind != SUBPLAN_EXISTS && !has_at_most_one_row(r)) || is_risky(r);
     }
     for (int i = 0; i < e->nargs && !needs; i++) {
         needs = subquery_needs_guard(q, e->args[i]);

@@ -108,6 +108,10 @@ def plans(a, _):
              (1, 1500), (None, 1470)),
             ("SELECT count(*) FROM t WHERE 0 = (SELECT count(*) FROM u WHERE u.t = t.k)", "^(?!.*SubPlan)", (3901,)),
             ("SELECT k FROM t WHERE CASE WHEN k = 1 THEN k <= (SELECT count(*) FROM u) END", "Shard Filter: CASE", (1,)),
+            ("SELECT k FROM t WHERE k > coalesce((SELECT n FROM u WHERE n = 0), 3999)", "Range Scan on t", (4000,)),
+            ("SELECT k FROM t WHERE k = coalesce(NULL, (SELECT n FROM u WHERE n = 7))", "Point Lookup on t", (7,)),
+            ("SELECT k FROM t WHERE k = coalesce(half, (SELECT n FROM u WHERE k = 7))", "Shard Filter: .k = COALESCE", (1,)),
+            ("SELECT k FROM t WHERE k = coalesce(half, (SELECT n FROM u ORDER BY n LIMIT 1))", "Shard Filter: .k = COALESCE", (1,)),
             ("SELECT (SELECT sum(1 / u.t) FROM u WHERE u.t = t.k) FROM t WHERE k < 3 ORDER BY k", "SubPlan", (30,), (0,)),
             ("SELECT count(*) FROM t, u WHERE t.k = u.t AND s < 'v10' AND n < 9 OR t.k = u.t AND s > 'v8' AND n > 2950",
              "Join Cond.*Index Cond: n < 9 OR n > 2950.*Shard Filter", (2,))):
