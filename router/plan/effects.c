@@ -105,6 +105,7 @@ static void see_expr(void *walk, const struct expr *e)
     enum call_kind kind = kind_of(e->func);
     found->ncalls += kind > CALL_UNPREDICTABLE;
     found->has_routine |= kind == CALL_ROUTINE;
+    found->has_stable_routine |= kind == CALL_ROUTINE && e->func->volatility == FUNC_STABLE;
     found->has_unknown |= kind == CALL_UNKNOWN;
     found->reads_sequence |= kind == CALL_READS_SEQUENCE;
     if (kind == CALL_DRAWS_SEQUENCE) {

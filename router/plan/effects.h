@@ -30,6 +30,7 @@ struct effects {
     bool has_unknown; /* a call that may change anything */
     bool reads_sequence;
     struct draws sequences, random;
+    bool has_stable_routine; /* Unlike an IMMUTABLE one, its result may depend on other calls. */
 };
 
 /* Sets p->effects from the query, which the planner has not rewritten yet. */

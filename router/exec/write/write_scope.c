@@ -17,7 +17,7 @@ static bool observes_parts(const struct run *r)
 {
     const struct effects *e = r->plan->effects;
     return r->plan->nparts > 0 && run_interleaves(r) &&
-           (e->reads_sequence || e->has_unknown || e->has_routine);
+           (e->reads_sequence || e->has_unknown || e->has_stable_routine);
 }
 
 /* An upsert looks its rows up together, unless it goes in steps. */
