@@ -21,6 +21,7 @@ struct input_type {
     const Sherd__V1__TypeDesc *desc; /* NULL for a built-in type */
     struct type_field named;         /* by the argument */
     type_oid whole;                  /* of the value */
+    bool is_nested; /* An array of a domain over an array has no type, so it is kept as text[]. */
 };
 
 bool is_input_function(const struct func_def *f)
@@ -34,7 +35,7 @@ static const char *missing_kind(const struct func_def *f, type_oid oid, const st
 {
     switch (f->id) {
     case ARRAY_IN:
-        return t->whole != 0 && type_element(t->whole) == t->named.type
+        return t->is_nested || (t->whole != 0 && type_element(t->whole) == t->named.type)
                    ? NULL
                    : "an element type of arrays";
     case RECORD_IN:
@@ -63,7 +64,11 @@ static struct status *find_type(const struct plan_env *env, struct arena *a,
     if (t != NULL && type_user_kind(oid) == USER_DOMAIN) {
         out->named = (struct type_field){.type = t->base_type, .typmod = t->typmod, .domain = oid};
     }
-    out->whole = f->id == ARRAY_IN ? type_array(out->named.type) : out->named.type;
+    type_oid inner = type_element(out->named.type);
+    out->is_nested = f->id == ARRAY_IN && out->named.domain != 0 && inner != 0 &&
+                     type_delimiter(inner) == type_delimiter(TYPE_TEXT);
+    type_oid element = out->is_nested ? TYPE_TEXT : out->named.type;
+    out->whole = f->id == ARRAY_IN ? type_array(element) : out->named.type;
     const char *kind = missing_kind(f, oid, out);
     return kind == NULL ? NULL
                         : status_sql(INVALID, f->id == RECORD_IN ? "42809" : "42804",
@@ -102,7 +107,7 @@ void input_call_prepare(struct analyzer *z, struct expr *call)
         query_types(z->q, t.desc);
     }
     if (call->func->id != RECORD_IN) {
-        call->type = is_known ? t.whole : TYPE_CSTRING;
+        call->type = is_known && !t.is_nested ? t.whole : TYPE_CSTRING;
     } else if (is_known && composite_fields(z, expr_null(z->a, t.whole, -1), &fields)) {
         call->typmod = record_make(z, fields.n, fields.exprs, fields.names, -1)->typmod;
     }
@@ -123,6 +128,37 @@ static struct status *check_domain(const struct type_io *io, struct arena *a,
     return NULL;
 }
 
+static struct status *replace_by_text(const struct type_io *io, struct arena *a, type_oid type,
+                                      struct datum *value)
+{
+    if (!value->is_null) {
+        SCOPED_BUF(text);
+        type_output(io, type, value, &text);
+        TRY(arena_reserve(a, text.len));
+        *value = datum_bytes(arena_copy(a, buf_slice(&text)));
+    }
+    return NULL;
+}
+
+/* Checks each element of a text[] as a value of the domain, and gives it its canonical text. */
+static struct status *read_nested(const struct type_io *io, struct arena *a,
+                                  const struct input_type *t, struct datum *array)
+{
+    int n = 0;
+    struct array_shape shape = {0};
+    array_shape(array, &shape);
+    TRY(arena_reserve(a, sizeof(struct datum) * (size_t)array_count(array)));
+    struct datum *elements = array_elements(a, array, &n);
+    for (struct datum *e = elements; e < elements + n; e++) {
+        TRY(e->is_null ? NULL
+                       : type_input(a, io, t->named.type, t->named.typmod, datum_slice(e), e));
+        TRY(io->names->judge(io->names_ctx, &t->named, e));
+        TRY(replace_by_text(io, a, t->named.type, e));
+    }
+    *array = array_build_shape(a, TYPE_TEXT, elements, &shape);
+    return NULL;
+}
+
 struct status *input_function(const struct plan_env *env, const struct func_def *f,
                               const struct datum *args, int nargs, struct arena *a,
                               struct datum *out)
@@ -140,19 +176,16 @@ struct status *input_function(const struct plan_env *env, const struct func_def 
     TRY(find_type(env, a, f, (type_oid)args[1].i, has_typmod ? (int32_t)args[2].i : -1, &t));
     if (!args[0].is_null) {
         TRY(arena_reserve(a, (size_t)args[0].len * 32)); /* for arrays of the shortest elements */
-        TRY(type_input(a, env->io, t.whole, t.named.typmod, datum_slice(&args[0]), out));
+        TRY(type_input(a, env->io, t.whole, t.is_nested ? -1 : t.named.typmod,
+                       datum_slice(&args[0]), out));
     }
-    TRY(t.named.domain != 0 ? check_domain(env->io, a, &t, out) : NULL);
+    if (t.named.domain != 0) {
+        TRY(t.is_nested ? read_nested(env->io, a, &t, out) : check_domain(env->io, a, &t, out));
+    }
     if (f->id == RECORD_IN) {
         struct composite fields = {0};
         TRY(composite_open(a, env->io, t.whole, out, &fields));
         return composite_build(a, &fields, out);
     }
-    if (!out->is_null && args[nargs - 1].i == TYPE_CSTRING) {
-        SCOPED_BUF(text);
-        type_output(env->io, t.whole, out, &text);
-        TRY(arena_reserve(a, text.len));
-        *out = datum_bytes(arena_copy(a, buf_slice(&text)));
-    }
-    return NULL;
+    return args[nargs - 1].i == TYPE_CSTRING ? replace_by_text(env->io, a, t.whole, out) : NULL;
 }

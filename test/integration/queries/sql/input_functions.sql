@@ -25,3 +25,6 @@ SELECT pg_get_viewdef('shown')
 CREATE TYPE mood AS ENUM ('mad'); SELECT enum_in('mad', 'mood'::regtype)::text
 PREPARE typed(oid) AS SELECT array_in('{01}', $1, -1)::text; EXECUTE typed(23); EXECUTE typed(25)
 SELECT range_in('[1.234,2]', 'numrange'::regtype, 327686)::text, multirange_in('{[1.234,2]}', 'nummultirange'::regtype, 327686)::text
+CREATE DOMAIN few AS numeric(3, 1)[] CHECK (cardinality(VALUE) < 3); SELECT array_in(v::cstring, 'few'::regtype, -1)::text FROM unnest(ARRAY['{"{1.26, 2}",NULL,"{}"}', '[0:0][2:2]={{"{01}"}}', '{}', NULL]) v
+SELECT array_in('{"{1,2,3}"}', 'few'::regtype, -1)
+SELECT array_in('{"{x}"}', 'few'::regtype, -1)
