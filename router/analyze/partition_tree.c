@@ -8,7 +8,8 @@
 
 #include <stdlib.h>
 
-static struct status *add_leaf(struct arena *a, struct partition_tree *tree, struct partition *p)
+static struct status *add_leaf(const struct plan_env *env, struct arena *a,
+                               struct partition_tree *tree, struct partition *p)
 {
     const Sherd__V1__TableDesc *root = tree->root.table, *t = p->table;
     TRY(arena_reserve(a, t->n_columns * sizeof(int)));
@@ -23,9 +24,7 @@ static struct status *add_leaf(struct arena *a, struct partition_tree *tree, str
             same = table_column(root, c->name);
         }
         if (same == NULL || same->type != c->type) {
-            return status_new(CORRUPT,
-                              "column \"%s\" of partition \"%s\" does not match its parent",
-                              c->name, t->name);
+            return child_mismatch(env, root->name, t->name);
         }
         p->from_root[i] = (int)same->ordinal;
     }
@@ -46,7 +45,7 @@ static struct status *add_level(struct fiber *f, const struct plan_env *env, str
     for (int i = 0; i < p->nchildren; i++) {
         struct partition *child = &p->children[i];
         TRY(table_is_partitioned(child->table) ? add_level(f, env, a, tree, child)
-                                               : add_leaf(a, tree, child));
+                                               : add_leaf(env, a, tree, child));
     }
     return NULL;
 }

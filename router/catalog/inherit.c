@@ -136,7 +136,24 @@ static int carry(struct layout *l, const struct family_member *m, size_t ordinal
     return (int)at;
 }
 
-static struct status *place_member(struct layout *l, struct family_member *m)
+struct status *child_mismatch(const struct plan_env *env, const char *parent, const char *child)
+{
+    struct catalog *changed = env->hooks != NULL && env->hooks->changed_catalog != NULL
+                                  ? env->hooks->changed_catalog(env->session)
+                                  : NULL;
+    if (changed == NULL) {
+        return status_new(CORRUPT, "table \"%s\" does not match its parent \"%s\"", child, parent);
+    }
+    catalog_unref(changed);
+    return status_hint(
+        status_sql(INVALID, "55006",
+                   "cannot use table \"%s\" while the columns of its child \"%s\" are being altered",
+                   parent, child),
+        "Copy what the function reads to a temporary table before the ALTER TABLE.");
+}
+
+static struct status *place_member(const struct plan_env *env, struct layout *l,
+                                   struct family_member *m)
 {
     const Sherd__V1__TableDesc *t = m->table;
     size_t lacking = 0;
@@ -155,9 +172,7 @@ static struct status *place_member(struct layout *l, struct family_member *m)
             lacking -= same->type == c->type && !table_is_hidden(t, c);
         }
     }
-    return lacking == 0 ? NULL
-                        : status_new(CORRUPT, "table \"%s\" does not match its parent \"%s\"",
-                                     t->name, l->t->name);
+    return lacking == 0 ? NULL : child_mismatch(env, l->t->name, t->name);
 }
 
 struct status *family_make(const struct plan_env *env, struct arena *a,
@@ -184,7 +199,7 @@ struct status *family_make(const struct plan_env *env, struct arena *a,
     for (int i = 0; i < n; i++) {
         if (i == 0 || !table_is_of_others(env, all[i])) {
             f->members[f->nmembers].table = all[i];
-            TRY(place_member(&l, &f->members[f->nmembers++]));
+            TRY(place_member(env, &l, &f->members[f->nmembers++]));
         }
     }
     *io = l.t;

@@ -57,6 +57,9 @@ struct family {
 /* Turns a table that has heirs into its family, in the arena; leaves any other as it is. */
 struct status *family_make(const struct plan_env *env, struct arena *a,
                            const Sherd__V1__TableDesc **io) STATUS_MUST_CHECK;
+/* The error for a child whose columns differ from its parent's. They do so in the middle of an
+ * ALTER TABLE, which changes one table after the other. At any other time it is corruption. */
+struct status *child_mismatch(const struct plan_env *env, const char *parent, const char *child);
 /* NULL: t is no family. */
 const struct family *family_of(const Sherd__V1__TableDesc *t);
 /* The ordinal of a column that is NULL in no row of t, which may be a family. */

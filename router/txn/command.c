@@ -359,6 +359,9 @@ struct status *txn_rollback_to(struct fiber *f, struct txn *t, uint64_t savepoin
         }
     }
     t->inserted_bytes = t->savepoints[at].inserted_bytes;
+    for (struct write_watch *w = t->watch; w != NULL; w = w->outer) {
+        w->is_written &= w->command < savepoint;
+    }
     /* Nothing stands between the savepoint and the present, so another return need send nothing. */
     mem_free(t->savepoints[at].seqs);
     t->savepoints[at] = mark_take(t, AT_PRESENT);

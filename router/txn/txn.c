@@ -150,9 +150,6 @@ int txn_written(const struct txn *t, const uint32_t **out_tables)
 
 void txn_note_written(struct txn *t, uint32_t table_id)
 {
-    for (struct write_watch *w = t->watch; w != NULL; w = w->outer) {
-        w->is_written |= w->table_id == table_id;
-    }
     if (!txn_has_written(t, table_id)) {
         t->written = mem_realloc(t->written, sizeof(*t->written) * (size_t)(t->written_count + 1));
         t->written[t->written_count++] = table_id;

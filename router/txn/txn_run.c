@@ -89,6 +89,7 @@ struct status *txn_write_run(struct fiber *f, struct txn *t, struct arena *a,
     TRY(txn_may_grow(f, t, table_id, bytes, bytes));
     TRY(txn_snapshot(f, t));
     txn_note_written(t, table_id);
+    txn_notify_watches(t, table_id);
     struct run_call c = {.t = t, .a = a, .items = items, .n = n};
     c.is_put = out_is_put;
     c.packed = ARENA_ARRAY(a, int, n + 1);

@@ -547,6 +547,8 @@ static struct status *fetch_change(struct fiber *f, struct scan *sc, struct scan
     reader_init(&r, slice_make(reply->change->batch.data, reply->change->batch.len));
     if (read_varint(&r) == 0) {
         txn_part(t, p->shard_id)->has_writes = had_writes;
+    } else {
+        txn_notify_watches(t, sc->fr.table_id);
     }
     p->page = reply->change;
     if (change.wants_row) {

@@ -88,3 +88,13 @@ void txn_end_watch(struct txn *t)
 {
     t->watch = t->watch->outer;
 }
+
+void txn_notify_watches(struct txn *t, uint32_t table_id)
+{
+    for (struct write_watch *w = t->watch; w != NULL; w = w->outer) {
+        if (w->table_id == table_id && !w->is_written) {
+            w->is_written = true;
+            w->command = t->command;
+        }
+    }
+}

@@ -50,9 +50,12 @@ struct write_watch {
     struct write_watch *outer;
     uint32_t table_id;
     bool is_written;
+    uint64_t command; /* of the first write */
 };
-/* Between these calls, a write to the table sets is_written. Watches may be nested. */
+/* Between these calls, a write that changes a row of the table sets is_written, and its rollback
+ * clears it. Watches may be nested. */
 void txn_watch_writes(struct txn *t, struct write_watch *w);
 void txn_end_watch(struct txn *t);
+void txn_notify_watches(struct txn *t, uint32_t table_id);
 
 #endif

@@ -609,6 +609,19 @@ static struct status *take_leading_locks(struct fiber *f, const struct write_cal
                                      : NULL;
 }
 
+/* Whether some op has done more than lock or test a key. */
+static bool changes_keys(const struct txn_write *ops, int nops, const struct txn_write_result *done)
+{
+    for (int i = 0, k = 0; i < nops; i++) {
+        if (k < done->nskipped && done->skipped[k] == i) {
+            k++;
+        } else if (ops[i].kind <= SHERD__V1__OP_KIND__OP_DELETE) {
+            return true;
+        }
+    }
+    return false;
+}
+
 struct status *txn_write(struct fiber *f, struct txn *t, struct arena *a,
                          const struct txn_write *ops, int nops, uint32_t table_id,
                          uint64_t schema_version, bool is_last, struct txn_write_result *out)
@@ -715,6 +728,9 @@ struct status *txn_write(struct fiber *f, struct txn *t, struct arena *a,
         }
     }
     qsort(out->skipped, (size_t)out->nskipped, sizeof(int), compare_int);
+    if (t->watch != NULL && changes_keys(ops, nops, out)) {
+        txn_notify_watches(t, table_id);
+    }
     return NULL;
 }
 

@@ -145,6 +145,32 @@ def outcomes(conn, cases):
                 yield case, e.pgcode
 
 
+def check_rewrites(conn):
+    """A function in USING may do anything to its table that leaves it as it is."""
+    refused = ("UPDATE r SET v = 0", "DELETE FROM r WHERE id = 2", "INSERT INTO r VALUES (k + 10)",
+               "INSERT INTO r VALUES (1), (9) ON CONFLICT DO NOTHING", "CREATE INDEX ON r (v)", "TRUNCATE r, log",
+               "UPDATE r SET v = 0; BEGIN DELETE FROM r; RAISE 'undo'; EXCEPTION WHEN raise_exception THEN END")
+    allowed = ("UPDATE r SET v = 0 WHERE id = 9", "DELETE FROM r WHERE v < 0", "INSERT INTO r VALUES (1) ON CONFLICT DO NOTHING",
+               "PERFORM FROM r FOR UPDATE", "INSERT INTO log VALUES (k)", "ALTER TABLE r ADD IF NOT EXISTS v int",
+               "BEGIN DELETE FROM r; RAISE 'undo'; EXCEPTION WHEN raise_exception THEN END")
+    rows = "; INSERT INTO r VALUES (1, 1), (2, 2)"
+    cases = [(rows, body, "55006") for body in refused] + [(rows, body, [(1, "-1"), (2, "-2")]) for body in allowed] + [
+        ("", "TRUNCATE r", []),
+        ("PARTITION BY LIST (id); CREATE TABLE r1 PARTITION OF r DEFAULT" + rows, "PERFORM FROM r", "55006"),
+        ("; CREATE TABLE r1 () INHERITS (r); INSERT INTO r1 VALUES (1, 1)", "PERFORM FROM r", "55006")]
+    for rest, body, expected in cases:
+        query(conn, f"""DROP SCHEMA IF EXISTS w CASCADE; CREATE SCHEMA w; SET search_path = w;
+            CREATE TABLE r (id int PRIMARY KEY, v int) {rest}; CREATE TABLE log (id int REFERENCES r);
+            CREATE FUNCTION f(k int) RETURNS text LANGUAGE plpgsql AS $$ BEGIN {body}; RETURN -k; END $$""")
+        before = query(conn, "TABLE r ORDER BY id")
+        try:
+            query(conn, "ALTER TABLE r ALTER v TYPE text USING f(id)")
+            result = query(conn, "TABLE r ORDER BY id")
+        except psycopg2.Error as e:
+            result = e.pgcode if query(conn, "TABLE r ORDER BY id") == before else "changed rows"
+        yield (rest, body), "ok" if result == expected else f"wrong: {result}"
+
+
 def generate(seed, count):
     """A write to the parent is rare, because most changes of that table are then refused at once."""
     rng = random.Random(seed)
@@ -159,6 +185,7 @@ def main():
     args = parser.parse_args()
     with Cluster(1) as c:
         results = list(outcomes(c.connect(), REGRESSIONS + generate(args.seed, args.count)))
+        results += check_rewrites(c.connect())
     failed = [result for result in results if result[1] not in ("ok", *REFUSALS)]
     for case, outcome in failed:
         print(f"FAILED {case}: {outcome}")
