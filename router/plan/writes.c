@@ -226,6 +226,12 @@ static struct status *derived_expr(struct fiber *f, const struct plan_env *env, 
     enum waiver repeated = sql == NULL || key_table(env->catalog, t, sql) != NULL ? WAIVE_ALL : WAIVE_REPEATED;
     waiver_end(env, before, st == NULL && keeps_inputs(d, t, *out) ? repeated : WAIVE_NOTHING);
     TRY(st);
+    if (repeated == WAIVE_ALL && env_caller(env) != 0 && d != NULL && expr_calls_routine(*out) &&
+        (d->tag == PLAN_DELETE || keeps_inputs(d, t, *out))) {
+        struct plan_env system = *env;
+        execute_waive(&system); /* The bodies of its functions repeat their calls as well. */
+        return derived_expr(f, &system, a, t, d, sql, ordinal, out);
+    }
     return env->routines == NULL ? execute_check(env, *out) : NULL;
 }
 

@@ -103,7 +103,10 @@ PLACES = {
                 "CREATE TABLE u AS SELECT 'ok'::mood", "CREATE VIEW u AS SELECT '{ok}'::mood[]",
                 "ALTER TABLE t ADD c bool DEFAULT has_sequence_privilege('seq', 'usage') CHECK (c = (user = 'sherd'))"]),
     "key_body": (TABLE + "CREATE FUNCTION f(a int) RETURNS int IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN a # 0; END';"
-                 "CREATE INDEX ON t (f(a), wrapper(a))", ["INSERT INTO t VALUES (2, 2)", "UPDATE t SET a = 2", "REINDEX TABLE t"]),
+                 "CREATE INDEX ON t (f(a), wrapper(a))", [*WRITES[1:6], "REINDEX TABLE t"]),
+    "key_by_trigger": (TABLE + "CREATE FUNCTION f() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN NEW.a := 7; RETURN NEW; END';"
+                       "CREATE TRIGGER g BEFORE UPDATE ON t FOR EACH ROW EXECUTE FUNCTION f(); CREATE INDEX ON t (wrapper(a))",
+                       ["UPDATE t SET b = 2"]),
     "unread": (TABLE, [f"{reader} {column} FROM {source} s" for column in ("id", "x") for reader, source in [
         ("WITH w AS (SELECT id, a # 0 AS x FROM t), u AS (TABLE w) SELECT", "u"),
         ("WITH w AS MATERIALIZED (SELECT id, a # 0 AS x FROM t) SELECT", "w"),
@@ -125,7 +128,6 @@ NOT_EVALUATED = re.compile("|".join([
 # The reverse: calls that PostgreSQL does not make, or makes as another role.
 STRICTER = re.compile("|".join([
     r"(generated|domain_check) (user_\w+|wrapper|sequence) .*: UPDATE t SET b = 2",  # All of the row is computed and checked again.
-    r"(index|predicate|partition_key) wrapper (owner|other): (UPDATE|DELETE) .*",  # The old key is computed again.
 ]))
 # Here PostgreSQL keeps a folded constant for the session, so its answer depends on who came first.
 CACHED = {(place, "constant") for place in ("index", "predicate", "statistics", "domain_check", "partition_key")}
