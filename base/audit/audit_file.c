@@ -297,9 +297,9 @@ static struct status *broken(const struct checked *c, const char *what)
 
 static struct status *hint_at_rotation(struct status *st)
 {
-    return status_hint(st,
-                       "If a program such as logrotate has moved or emptied the file, exclude "
-                       "audit.log from it. The server rotates the log by audit.size and audit.keep.");
+    return status_hint(
+        st, "If a program such as logrotate has moved or emptied the file, exclude "
+            "audit.log from it. The server rotates the log by audit.size and audit.keep.");
 }
 
 static struct status *check_line(struct checked *c, EVP_MD_CTX *hasher, const char *line)
@@ -383,7 +383,8 @@ static int by_place(const void *a, const void *b)
     return (x->before.seq > y->before.seq) - (x->before.seq < y->before.seq);
 }
 
-struct status *audit_verify(char *const *paths, size_t count, struct buf *out_report)
+struct status *audit_verify(char *const *paths, size_t count, bool is_strict,
+                            struct buf *out_report)
 {
     ASSERT(count > 0);
     struct checked *files = mem_zalloc(sizeof(*files) * count);
@@ -395,7 +396,8 @@ struct status *audit_verify(char *const *paths, size_t count, struct buf *out_re
     qsort(files, count, sizeof(*files), by_place);
     SCOPED_BUF(report);
     for (const struct checked *c = files; c < files + count && st == NULL; c++) {
-        const struct checked *next = c + 1 < files + count && c[1].node_id == c->node_id ? c + 1 : NULL;
+        const struct checked *next =
+            c + 1 < files + count && c[1].node_id == c->node_id ? c + 1 : NULL;
         st = check_end(c, next);
         buf_printf(&report,
                    "%s: ok, node %" PRIu64 ", lines %" PRIu64 " to %" PRIu64 ", last hash %s\n",
@@ -403,11 +405,11 @@ struct status *audit_verify(char *const *paths, size_t count, struct buf *out_re
         if (next != NULL && !c->is_closed) {
             buf_printf(&report, "%s: another program has rotated this file; no line is missing\n",
                        c->path);
-        } else if (!c->is_closed && c->head.seq == 0) {
-            buf_printf(&report,
-                       "%s: WARNING: later lines may have been cut off. To check that, name the "
-                       "file audit.log, and put the node's audit.head beside it\n",
-                       c->path);
+        } else if (st == NULL && !c->is_closed && c->head.seq == 0) {
+            const char *doubt = "later lines may have been cut off. To check that, name the file "
+                                "audit.log, and put the node's audit.head beside it";
+            buf_printf(&report, "%s: WARNING: %s\n", c->path, doubt);
+            st = is_strict ? status_new(CORRUPT, "%s: %s", c->path, doubt) : NULL;
         }
     }
     if (st == NULL) {

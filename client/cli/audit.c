@@ -5,11 +5,13 @@
 
 int command_audit(int argc, char **argv)
 {
-    if (argc < 3 || strcmp(argv[1], "verify") != 0) {
-        return usage_error("audit", "expected a subcommand: verify FILE...");
+    bool is_strict = argc > 2 && strcmp(argv[2], "--strict") == 0;
+    int first = is_strict ? 3 : 2;
+    if (argc <= first || strcmp(argv[1], "verify") != 0) {
+        return usage_error("audit", "expected a subcommand: verify [--strict] FILE...");
     }
     struct buf text = {0};
-    struct status *st = audit_verify(argv + 2, (size_t)argc - 2, &text);
+    struct status *st = audit_verify(argv + first, (size_t)(argc - first), is_strict, &text);
     if (st != NULL) {
         return report(st, EXIT_FAILED);
     }

@@ -505,12 +505,13 @@ static const struct command {
      "exit codes: 0 success; 1 the stage failed, or found something that needs you; 2 no\n"
      "connection or invalid arguments\n"},
     {"audit", command_audit, "verify the integrity of audit logs",
-     "usage: sherd audit verify FILE...\n"
+     "usage: sherd audit verify [--strict] FILE...\n"
      "\n"
      "Verifies the hash chain of audit.log and its rotated files, which can be given in any order\n"
      "and from any nodes. It needs no server. For each file it prints the last hash.\n"
      "\n"
-     "  --help   show this text\n"
+     "  --strict   fail instead of warning if a log's end cannot be checked without audit.head\n"
+     "  --help     show this text\n"
      "\n"
      "exit codes: 0 the logs are intact; 1 a line or a file is missing or was changed; 2 invalid\n"
      "arguments\n"},

@@ -17,11 +17,14 @@
 #include "analyze/expr/sql_json.h"
 
 #include "analyze/expr/record.h"
+#include "analyze/expr/regex_call.h"
 #include "analyze/parse/new_words.h"
 #include "sql/array.h"
 #include "sql/sql_json.h"
 
 #define COLUMN(name) PG_QUERY__JSON_TABLE_COLUMN_TYPE__JTC_##name
+
+enum { FUNC_ID_NUM_NULLS = 438, FUNC_ID_INT4GE = 150 };
 
 struct json_table {
     struct analyzer *z;
@@ -31,6 +34,7 @@ struct json_table {
     struct rel *rel;            /* what has been built so far */
     struct target_list columns; /* of the result */
     struct target_list names;   /* of columns and paths, which must all differ */
+    struct target_list raising; /* the columns that have ERROR ON EMPTY or ERROR ON ERROR */
 };
 
 /* A path with its COLUMNS. */
@@ -114,6 +118,11 @@ static struct status *column_value(struct json_table *t, const PgQuery__JsonTabl
     return json_query_expr(z, t->scope, &q, out);
 }
 
+static bool raises(const PgQuery__JsonBehavior *b)
+{
+    return b != NULL && b->btype == PG_QUERY__JSON_BEHAVIOR_TYPE__JSON_BEHAVIOR_ERROR;
+}
+
 static struct status *add_levels(struct json_table *t, struct expr *parent,
                                  const struct level *levels, int count, int options);
 
@@ -143,7 +152,11 @@ static struct status *add_columns(struct json_table *t, const struct level *leve
         }
         has_ordinality |= c->coltype == COLUMN(FOR_ORDINALITY);
         const char *name = arena_strdup(z->a, c->name);
-        TRY(target_add(z, &t->columns, projected(t, name, value), name));
+        value = projected(t, name, value);
+        TRY(target_add(z, &t->columns, value, name));
+        if (raises(c->on_empty) || raises(c->on_error)) {
+            TRY(target_add(z, &t->raising, query_column(z->q, value->index), name));
+        }
     }
     return nnested > 0 ? add_levels(t, item, nested, nnested, t->options | JSON_OUTER) : NULL;
 }
@@ -182,7 +195,9 @@ static struct status *add_levels(struct json_table *t, struct expr *parent,
     struct datum all = array_build(z->a, TYPE_JSONPATH, paths, count);
     struct expr *args[] = {parent, expr_const(z->a, TYPE_JSONPATH_ARRAY, all), t->common.variables,
                            json_options(z, options)};
-    struct expr *row = expand(t, json_call(z, FUNC_ID_JSON_TABLE, TYPE_RECORD, 4, args));
+    struct expr *call = json_call(z, FUNC_ID_JSON_TABLE, TYPE_RECORD, 4, args);
+    regex_call_prepare(z, call);
+    struct expr *row = expand(t, call);
     struct expr **items = ARENA_ARRAY(z->a, struct expr *, count);
     struct expr **numbers = ARENA_ARRAY(z->a, struct expr *, count);
     t->rel = rel_widen(z->q, t->rel, 2 * count);
@@ -203,7 +218,7 @@ static struct status *options_of(struct analyzer *z, const PgQuery__JsonBehavior
         b->btype == PG_QUERY__JSON_BEHAVIOR_TYPE__JSON_BEHAVIOR_EMPTY_ARRAY) {
         return NULL;
     }
-    if (b->btype == PG_QUERY__JSON_BEHAVIOR_TYPE__JSON_BEHAVIOR_ERROR) {
+    if (raises(b)) {
         *out = JSON_ERROR_ON_ERROR;
         return NULL;
     }
@@ -212,6 +227,25 @@ static struct status *options_of(struct analyzer *z, const PgQuery__JsonBehavior
         status_detail(status_sql(INVALID, "42601", "invalid ON ERROR behavior"),
                       "Only EMPTY [ ARRAY ] or ERROR is allowed in the top-level ON ERROR clause."),
         b->location);
+}
+
+/* OFFSET 0, which no condition is pushed through. */
+static struct rel *fenced(struct analyzer *z, struct rel *in)
+{
+    struct rel *r = rel_new(z->q, REL_LIMIT, in);
+    r->offset = expr_const(z->a, TYPE_INT8, datum_int(0));
+    return r;
+}
+
+/* A column must raise its error even if the query uses neither it nor its row. A condition that is
+ * always true keeps the planner from removing the column. */
+static void compute_raising_columns(struct json_table *t)
+{
+    struct analyzer *z = t->z;
+    struct expr *sides[] = {
+        json_call(z, FUNC_ID_NUM_NULLS, TYPE_INT4, t->raising.n, t->raising.exprs),
+        expr_const(z->a, TYPE_INT4, datum_int(0))};
+    t->rel = rel_filter(z->q, fenced(z, t->rel), json_call(z, FUNC_ID_INT4GE, TYPE_BOOL, 2, sides));
 }
 
 /* The columns get new vars, because the planner removes a projection that only leaves vars out. */
@@ -251,6 +285,9 @@ struct status *from_json_table(struct analyzer *z, struct scope *sc, const PgQue
     struct level root = {jt->pathspec, jt->columns, jt->n_columns};
     TRY(add_levels(&t, document, &root, 1, t.options));
     scope_inherit(z, sc, t.scope);
+    if (t.raising.n > 0) {
+        compute_raising_columns(&t);
+    }
 
     *out = only_columns(&t);
     struct nsitem *it = ARENA_NEW(z->a, struct nsitem);

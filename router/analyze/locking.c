@@ -5,6 +5,9 @@
  */
 #include "select.h"
 
+#include "analyze/strict_sql.h"
+#include "catalog/system.h"
+
 struct locking {
     const char *name;
     enum lock_mode mode;
@@ -14,6 +17,15 @@ struct locking {
 static struct status *not_with(const struct locking *l, const char *what)
 {
     return status_sql(UNSUPPORTED, "0A000", "%s is not allowed with %s", l->name, what);
+}
+
+/* The rows of a catalog are computed, so there is nothing to lock. */
+static struct status *warn_of_catalog(struct analyzer *z, const struct locking *l,
+                                      const struct system_table *t)
+{
+    struct status *st =
+        status_sql(INVALID, "01000", "%s locks no rows of system catalog \"%s\"", l->name, t->name);
+    return warn_unless_strict(z->env, status_hint(st, "Use LOCK TABLE or an advisory lock."));
 }
 
 static struct status *lock_tree(struct analyzer *z, const struct locking *l, struct rel *r)
@@ -26,6 +38,11 @@ static struct status *lock_tree(struct analyzer *z, const struct locking *l, str
             r->lock_wait =
                 r->lock_wait == LOCK_NOWAIT || l->wait == LOCK_WAIT ? r->lock_wait : l->wait;
             z->q->has_locks = true;
+            break;
+        case REL_SYSTEM: /* PostgreSQL does not lock the rows of settings or activity either. */
+            if (system_table_shows_catalog(r->system) || system_table_kind(r->system) == 'r') {
+                TRY(warn_of_catalog(z, l, r->system));
+            }
             break;
         case REL_LIMIT: /* of a sub-select: rows that SKIP LOCKED leaves out do not count */
             if ((r->limit != NULL || r->offset != NULL) && r->left->kind != REL_LOCK) {

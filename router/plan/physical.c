@@ -28,8 +28,11 @@
 #include "base/check.h"
 #include "catalog/system.h"
 #include "extremes.h"
+#include "router/router.h"
 #include "shard_work.h"
+#include "sql/text/casefold.h"
 #include "sql/collator.h"
+#include "sql/text/regex_rules.h"
 #include "analyze/expr/row_collation.h"
 
 static struct status *build(struct planner *p, struct rel *r, struct order_wish *wish,
@@ -292,6 +295,7 @@ static struct status *build_subplan(struct planner *p, struct subplan *sp)
 }
 
 struct push_check {
+    bool has_regex_rules;
     const struct query *q;
     int branches; /* around the node: it may never be reached */
     bool knows_new;
@@ -328,6 +332,8 @@ static void push_walk(struct push_check *c, const struct expr *e)
     c->max_depth = c->depth > c->max_depth ? c->depth : c->max_depth;
     c->bad |= e->kind == EXPR_ANY_ARRAY && e->func->needs_session;
     c->bad |= e->kind == EXPR_CALL && func_reads_reference(e->func);
+    c->bad |= e->kind == EXPR_CALL && e->func->id == FUNC_ID_COLLATED_FOLD;
+    c->has_regex_rules |= func_regex_rules(e->func) != REGEX_RULES_ORIGINAL;
     if (e->kind == EXPR_CALL &&
         ((e->func->needs_session && !is_session_value(c, e)) || func_is_collated(e->func) ||
          (e->func->is_new && !c->knows_new) || e->func->class != FUNC_SCALAR || e->negate)) {
@@ -361,6 +367,8 @@ bool is_pushable(const struct planner *p, const struct expr *e)
 {
     struct push_check c = {.q = p->q, .knows_new = p->env->has_new_functions};
     push_walk(&c, e);
+    c.bad |= c.has_regex_rules && p->env->router != NULL &&
+             !version_has(meta_version(router_meta(p->env->router)), FEATURE_OPERATOR_COMPARISONS);
     if (p->env->avoids_pushdown || c.bad || c.max_depth >= 150 || expr_is_volatile(e)) {
         return false;
     }

@@ -5,28 +5,29 @@
 #include "funcs.h"
 
 #include "extension/func_rows_cron.h"
-#include "scalars/func_rows_collated.h"
 #include "func_rows_large.h"
 #include "func_rows_slots.h"
 #include "func_rows_stats.h"
 #include "func_rows_tools.h"
+#include "scalars/func_rows_collated.h"
+#include "sql/text/regex_rules.h"
 
 #include "base/check.h"
 #include "extension/func_rows_contrib.h"
-#include "json/json.h"
 #include "spatial/catalog/func_rows_catalog.h"
-#include "spatial/edit/func_rows_edit.h"
 #include "spatial/earth/func_rows_earth.h"
+#include "spatial/edit/func_rows_edit.h"
 #include "spatial/formats/func_rows_formats.h"
 #include "spatial/func_rows_forms.h"
-#include "spatial/index/func_rows_index.h"
 #include "spatial/geos/func_rows_geos.h"
-#include "types/func_rows_support.h"
-#include "vector/func_rows_vector.h"
-#include "xml/func_rows_xml.h"
+#include "spatial/index/func_rows_index.h"
 #include "sql/func_query.h"
 #include "sql/search_recipe.h"
 #include "sql/slot_functions.h"
+#include "types/func_rows_support.h"
+#include "vector/func_rows_vector.h"
+#include "xml/func_rows_xml.h"
+#include "json/json.h"
 
 #include <stdlib.h>
 
@@ -250,6 +251,60 @@ const struct func_def *func_with_ascii_search(const struct func_def *f)
     return f;
 }
 
+/* The functions whose second argument is a pattern, or a path that can hold one. */
+/* clang-format off */
+static const func_scalar with_regex_rules[] = {
+    fn_regexeq, fn_regexne, fn_iregexeq, fn_iregexne, fn_regexp_like, fn_regexp_substring,
+    fn_regexp_match, fn_regexp_matches, fn_regexp_replace, fn_regexp_count, fn_regexp_instr,
+    fn_regexp_substr, fn_regexp_split_to_array, fn_substring_similar,
+    fn_citext_match, fn_citext_matches, fn_citext_regexp_replace, fn_citext_split,
+    fn_jsonb_path_exists, fn_jsonb_path_match, fn_jsonb_path_query, fn_jsonb_path_query_array,
+    fn_jsonb_path_query_first, fn_sql_json_query, fn_sql_json_attempt, fn_sql_json_table,
+};
+/* clang-format on */
+
+enum { REGEX_CODE = 1 << 19 /* times the rules, added to the id */ };
+static struct {
+    struct func_def unicode, ascii;
+} regex_twins[TWINS_MAX];                     /* The first is unused. */
+static uint8_t regex_twin_by_id[FUNC_ID_MAX]; /* 0 = none */
+
+static void make_regex_twins(void)
+{
+    uint8_t n = 1;
+    for (size_t i = 0; i < ROW_COUNT; i++) {
+        for (size_t k = 0; k < sizeof(with_regex_rules) / sizeof(*with_regex_rules); k++) {
+            if (rows[i].scalar == with_regex_rules[k]) {
+                ASSERT(n < TWINS_MAX);
+                regex_twins[n].unicode = regex_twins[n].ascii = rows[i];
+                regex_twin_by_id[rows[i].id] = n++;
+            }
+        }
+    }
+}
+
+static size_t regex_twin_index(const struct func_def *f)
+{
+    return f != NULL && f->id < FUNC_ID_MAX && !f->is_legacy_text ? regex_twin_by_id[f->id] : 0;
+}
+
+const struct func_def *func_with_regex_rules(const struct func_def *f, enum regex_rules rules)
+{
+    size_t i = regex_twin_index(f);
+    return i == 0                         ? f
+           : rules == REGEX_RULES_UNICODE ? &regex_twins[i].unicode
+           : rules == REGEX_RULES_ASCII   ? &regex_twins[i].ascii
+                                          : func_by_id(f->id);
+}
+
+enum regex_rules func_regex_rules(const struct func_def *f)
+{
+    size_t i = regex_twin_index(f);
+    return f == &regex_twins[i].unicode ? REGEX_RULES_UNICODE
+           : f == &regex_twins[i].ascii ? REGEX_RULES_ASCII
+                                        : REGEX_RULES_ORIGINAL;
+}
+
 static uint32_t bucket_of(struct slice s)
 {
     uint32_t h = 2166136261u;
@@ -290,6 +345,7 @@ __attribute__((constructor)) static void func_table_build(void)
     make_twins();
     make_recipe_twins();
     make_ascii_twins();
+    make_regex_twins();
 }
 
 const struct func_def *func_by_id(uint32_t id)
@@ -312,6 +368,9 @@ const struct func_def *func_with_text_rules(const struct func_def *f, bool is_le
 
 uint32_t func_code(const struct func_def *f)
 {
+    if (func_regex_rules(f) != REGEX_RULES_ORIGINAL) {
+        return REGEX_CODE * (uint32_t)func_regex_rules(f) + f->id;
+    }
     uint32_t code = f->is_ascii_search ? ASCII_CODE + f->id : f->id;
     if (func_takes_recipe(f)) {
         return RECIPE_CODE + code;
@@ -321,8 +380,13 @@ uint32_t func_code(const struct func_def *f)
 
 const struct func_def *func_by_code(uint32_t code)
 {
+    if (code >= REGEX_CODE) {
+        const struct func_def *original = func_by_id(code % REGEX_CODE);
+        const struct func_def *twin = func_with_regex_rules(original, code / REGEX_CODE);
+        return twin != original ? twin : NULL;
+    }
     if (code >= ASCII_CODE) {
-        const struct func_def *original = code < 2 * ASCII_CODE ? func_by_code(code - ASCII_CODE) : NULL;
+        const struct func_def *original = func_by_code(code - ASCII_CODE);
         const struct func_def *twin = func_with_ascii_search(original);
         return twin != original ? twin : NULL;
     }
@@ -358,13 +422,21 @@ const struct func_column *func_columns(const struct func_def *f)
           {"sql_error_code", TYPE_TEXT}}},
         /* pg_identify_object, pg_identify_object_as_address */
         {3839,
-         {{"type", TYPE_TEXT}, {"schema", TYPE_TEXT}, {"name", TYPE_TEXT}, {"identity", TYPE_TEXT}}},
+         {{"type", TYPE_TEXT},
+          {"schema", TYPE_TEXT},
+          {"name", TYPE_TEXT},
+          {"identity", TYPE_TEXT}}},
         {3382,
-         {{"type", TYPE_TEXT}, {"object_names", TYPE_TEXT_ARRAY}, {"object_args", TYPE_TEXT_ARRAY}}},
+         {{"type", TYPE_TEXT},
+          {"object_names", TYPE_TEXT_ARRAY},
+          {"object_args", TYPE_TEXT_ARRAY}}},
         /* pg_get_publication_tables, as in PostgreSQL 15 and from 16 on */
         {6119, {{"relid", TYPE_OID}, {"attrs", TYPE_INT2VECTOR}, {"qual", TYPE_TEXT}}},
         {13120,
-         {{"pubid", TYPE_OID}, {"relid", TYPE_OID}, {"attrs", TYPE_INT2VECTOR}, {"qual", TYPE_TEXT}}},
+         {{"pubid", TYPE_OID},
+          {"relid", TYPE_OID},
+          {"attrs", TYPE_INT2VECTOR},
+          {"qual", TYPE_TEXT}}},
         /* pg_timezone_abbrevs */
         {2599, {{"abbrev", TYPE_TEXT}, {"utc_offset", TYPE_INTERVAL}, {"is_dst", TYPE_BOOL}}},
         /* unnest(tsvector) */
@@ -461,9 +533,10 @@ const struct func_def *func_next(const struct func_def *f, bool is_operator)
 bool agg_is_repeatable(const struct func_def *f)
 {
     static const struct agg_ops *const exact[] = {
-        &agg_count_star, &agg_count, &agg_min, &agg_max, &agg_collated_min, &agg_collated_max,
-        &agg_avg_i, &agg_avg_iv, &agg_avg_num, &agg_bool_and, &agg_bool_or, &agg_sum_i4, &agg_sum_i8, &agg_sum_iv, &agg_sum_num,
-        &agg_string, &agg_array};
+        &agg_count_star,   &agg_count,  &agg_min,    &agg_max,     &agg_collated_min,
+        &agg_collated_max, &agg_avg_i,  &agg_avg_iv, &agg_avg_num, &agg_bool_and,
+        &agg_bool_or,      &agg_sum_i4, &agg_sum_i8, &agg_sum_iv,  &agg_sum_num,
+        &agg_string,       &agg_array};
     for (size_t i = 0; i < sizeof(exact) / sizeof(*exact); i++) {
         if (f->agg == exact[i]) {
             return true;

@@ -13,6 +13,7 @@
 #include "path.h"
 #include "sql/array.h"
 #include "sql/composite.h"
+#include "sql/text/regex_rules.h"
 #include "types/value.h"
 
 struct query {
@@ -421,7 +422,8 @@ static void make_immutable(struct expr **node, UNUSED void *ctx)
     if (e->kind == EXPR_CALL && func_is_sql_json(e->func) && e->func->id < FUNC_ID_JSON_TABLE &&
         (e->args[JSON_ARG_OPTIONS]->value.i & JSON_READS_TIME) != 0) {
         bool is_attempt = e->func->scalar == fn_sql_json_attempt;
-        e->func = func_by_id(is_attempt ? FUNC_ID_JSON_ATTEMPT : FUNC_ID_JSON_QUERY);
+        uint32_t id = is_attempt ? FUNC_ID_JSON_ATTEMPT : FUNC_ID_JSON_QUERY;
+        e->func = func_with_regex_rules(func_by_id(id), func_regex_rules(e->func));
     }
 }
 

@@ -13,13 +13,21 @@ struct regex_flags {
     bool is_global;
 };
 
+static struct regex_options options_of(const struct eval_ctx *ctx, bool ignores_case)
+{
+    return (struct regex_options){.ignores_case = ignores_case,
+                                  .is_legacy = func_call_is_legacy_text(ctx),
+                                  .rules =
+                                      func_regex_rules(ctx->call != NULL ? ctx->call->func : NULL)};
+}
+
 /* The flags are argument i, if the call has that many. */
 static struct status *parse_flags(const struct eval_ctx *ctx, const struct datum *args, int nargs,
                                   int i, struct regex_flags *out)
 {
     struct slice s = i < nargs ? datum_slice(&args[i]) : slice_str("");
     struct pace pace = {0};
-    *out = (struct regex_flags){.options.is_legacy = func_call_is_legacy_text(ctx)};
+    *out = (struct regex_flags){.options = options_of(ctx, false)};
     for (size_t k = 0; k < s.len; k++) {
         if (s.data[k] == 'g') {
             out->is_global = true;
@@ -104,8 +112,7 @@ static struct status *test(const struct eval_ctx *ctx, const struct datum *args,
                            bool negate, struct datum *out)
 {
     SCOPED_REGEX(search);
-    struct regex_flags flags = {
-        .options = {.ignores_case = fold, .is_legacy = func_call_is_legacy_text(ctx)}};
+    struct regex_flags flags = {.options = options_of(ctx, fold)};
     bool found;
     TRY(open_search(&search, args, &flags));
     TRY(regex_test(&search, &found));

@@ -108,7 +108,8 @@ static bool options_equal(const struct regex_options *x, const struct regex_opti
 {
     return x->syntax == y->syntax && x->ignores_case == y->ignores_case &&
            x->is_expanded == y->is_expanded && x->stops_at_newline == y->stops_at_newline &&
-           x->anchors_at_newline == y->anchors_at_newline && x->is_legacy == y->is_legacy;
+           x->anchors_at_newline == y->anchors_at_newline && x->is_legacy == y->is_legacy &&
+           x->rules == y->rules;
 }
 
 static struct regex *cache_remove(size_t index)

@@ -18,6 +18,12 @@ enum {
     REGEX_ASCII_COUNT = 128,
 };
 
+/* Whether the character can have a class or a case under these rules. */
+static inline bool regex_classifies(enum regex_rules rules, uint32_t c)
+{
+    return c < REGEX_ASCII_COUNT || rules != REGEX_RULES_ASCII;
+}
+
 /* ---- sets of characters (regex_set.c) ---- */
 
 struct regex_range {
@@ -32,6 +38,7 @@ struct regex_set {
     uint32_t classes; /* contains the characters that have one of these Unicode classes */
     uint32_t lacking; /* and those that lack one of these */
     bool is_negated;
+    enum regex_rules rules;
     uint64_t ascii[2]; /* the answers for ASCII */
 };
 

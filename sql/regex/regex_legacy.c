@@ -1,7 +1,7 @@
 /*
  * The regular expressions of release 0.4, on PCRE2, whose types stop here. Its results must not
  * change, not even the wrong ones: index entries were computed with them. README.md tells when it
- * is used.
+ * is used. Corrections depend on regex_options.rules.
  *
  * The pattern is PostgreSQL's advanced form; what PCRE2 writes differently (\m \M \y \Y \Z and the
  * *** prefixes) is rewritten. Matching has a step limit, so that no pattern holds the loop for
@@ -146,14 +146,14 @@ static bool put_escape(uint8_t letter, const uint8_t **p, const uint8_t *end, st
 }
 
 /* A bracket expression as it is, but for digits: those of other scripts are none; and where case does
- * not count, every letter is as good as a capital. */
-static void put_bracket(struct slice s, bool fold, struct buf *out)
+ * not count, every letter is as good as a capital. Returns false for an invalid escape. */
+static bool put_bracket(struct slice s, const struct regex_options *o, struct buf *out)
 {
     static const char *const others[][2] = {{"[:digit:]", "0-9"},
                                             {"\\d", "0-9"},
                                             {"[:upper:]", "[:alpha:]"},
                                             {"[:lower:]", "[:alpha:]"}};
-    const size_t nothers = fold ? 4 : 2;
+    const size_t nothers = o->ignores_case ? 4 : 2;
     for (size_t i = 0; i < s.len;) {
         struct slice rest = slice_make(s.data + i, s.len - i);
         size_t w = 0;
@@ -166,9 +166,17 @@ static void put_bracket(struct slice s, bool fold, struct buf *out)
             continue;
         }
         size_t n = s.data[i] == '\\' && i + 1 < s.len ? 2 : 1;
-        buf_put(out, s.data + i, n);
-        i += n;
+        const uint8_t *next = s.data + i + n, *end = s.data + s.len;
+        bool is_numbered = o->rules != REGEX_RULES_ORIGINAL && n == 2 && next < end &&
+                           strchr("xuU", next[-1]) != NULL && isxdigit(*next);
+        if (!is_numbered) {
+            buf_put(out, s.data + i, n);
+        } else if (!put_escape(next[-1], &next, end, out)) {
+            return false;
+        }
+        i = (size_t)(next - s.data);
     }
+    return true;
 }
 
 /* A brace before a digit begins a bound, where PCRE2 takes a broken one for text. p: at that digit. */
@@ -186,7 +194,7 @@ static const char *bound_fault(const uint8_t *p, const uint8_t *end, bool has_op
 
 /* PostgreSQL's escapes in PCRE2's words. Parentheses within a look ahead or behind capture nothing.
  * Returns what is wrong with the pattern, or NULL. */
-static const char *translate(struct slice p, bool fold, struct buf *out)
+static const char *translate(struct slice p, const struct regex_options *o, struct buf *out)
 {
     struct shape at = {.p = p.data, .end = p.data + p.len};
     int depth = 0, looks_from = 0; /* depth of the outermost (?= and its kin */
@@ -203,7 +211,9 @@ static const char *translate(struct slice p, bool fold, struct buf *out)
         if (*from == '[') {
             skip_bracket(&at);
             at.p = at.p < at.end ? at.p : at.end;
-            put_bracket(slice_make(from, (size_t)(at.p - from)), fold, out);
+            if (!put_bracket(slice_make(from, (size_t)(at.p - from)), o, out)) {
+                return "invalid escape \\ sequence";
+            }
             continue;
         }
         at.p++;
@@ -354,8 +364,9 @@ static struct status *regex_error(int error)
 
 static uint32_t pcre_options(const struct regex_options *o)
 {
-    return PCRE2_UTF | PCRE2_UCP | (o->ignores_case ? PCRE2_CASELESS : 0) |
-           (o->is_expanded ? PCRE2_EXTENDED : 0) | (o->stops_at_newline ? 0 : PCRE2_DOTALL) |
+    return PCRE2_UTF | (o->rules == REGEX_RULES_ASCII ? 0 : PCRE2_UCP) |
+           (o->ignores_case ? PCRE2_CASELESS : 0) | (o->is_expanded ? PCRE2_EXTENDED : 0) |
+           (o->stops_at_newline ? 0 : PCRE2_DOTALL) |
            (o->anchors_at_newline ? PCRE2_MULTILINE | PCRE2_ALT_CIRCUMFLEX : PCRE2_DOLLAR_ENDONLY);
 }
 
@@ -399,7 +410,7 @@ struct status *legacy_regex_compile(struct regex *regex)
             translate_basic(pattern, &basic);
             pattern = buf_slice(&basic);
         }
-        const char *fault = translate(pattern, (options & PCRE2_CASELESS) != 0, &text);
+        const char *fault = translate(pattern, &regex->options, &text);
         if (fault != NULL) {
             buf_deinit(&basic);
             buf_deinit(&text);

@@ -5,6 +5,7 @@
 #include "../text/pace.h"
 #include "types/value.h"
 #include "func_rows_collated.h"
+#include "sql/text/casefold.h"
 
 #include "base/check.h"
 #include "base/thread.h"
@@ -567,12 +568,17 @@ static void map_case(void *arg)
 {
     struct case_mapping *m = arg;
     m->error = U_ZERO_ERROR;
-    UCaseMap *map = ucasemap_open(m->locale, 0, &m->error);
+    bool is_turkic = strncmp(m->locale, "tr", 2) == 0 || strncmp(m->locale, "az", 2) == 0;
+    uint32_t options =
+        is_turkic && m->func == FUNC_ID_COLLATED_FOLD ? U_FOLD_CASE_EXCLUDE_SPECIAL_I : 0;
+    UCaseMap *map = ucasemap_open(m->locale, options, &m->error);
     const char *from = (const char *)m->text.data;
     int32_t len = (int32_t)m->text.len;
     if (U_SUCCESS(m->error)) {
         m->size = m->func == FUNC_ID_COLLATED_LOWER
                       ? ucasemap_utf8ToLower(map, m->to, m->size, from, len, &m->error)
+                  : m->func == FUNC_ID_COLLATED_FOLD
+                      ? ucasemap_utf8FoldCase(map, m->to, m->size, from, len, &m->error)
                   : m->func == FUNC_ID_COLLATED_UPPER
                       ? ucasemap_utf8ToUpper(map, m->to, m->size, from, len, &m->error)
                       : ucasemap_utf8ToTitle(map, m->to, m->size, from, len, &m->error);

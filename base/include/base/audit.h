@@ -51,8 +51,9 @@ struct status *audit_admit(struct audit *a) STATUS_MUST_CHECK;
 /* Whether the last write has failed or hangs, so that lines wait in memory. a may be NULL. */
 bool audit_is_failing(const struct audit *a);
 
-/* Files of any nodes, in any order. CORRUPT says where a line is missing or changed. */
-struct status *audit_verify(char *const *paths, size_t count,
+/* Files of any nodes, in any order. CORRUPT says where a line is missing or changed.
+ * A file whose end cannot be checked gets a warning in the report, or CORRUPT with is_strict. */
+struct status *audit_verify(char *const *paths, size_t count, bool is_strict,
                             struct buf *out_report) STATUS_MUST_CHECK;
 
 #endif

@@ -8,7 +8,9 @@
 #include "analyze/execute_right.h"
 #include "analyze/strict_sql.h"
 #include "collate.h"
+#include "regex_call.h"
 #include "row_collation.h"
+#include "sql/text/casefold.h"
 #include "sql/collator.h"
 
 enum { FUNC_ID_RELABEL = 12002, FUNC_ID_COLLATION_FOR = 3162 };
@@ -400,6 +402,18 @@ static struct status *case_in(struct analyzer *z, uint32_t collation, struct exp
     return IMPLIED(z, make_op(z, like, sides[0], sides[1], e->location, io));
 }
 
+/* Under "C" and the Turkic locales of the C library, casefold() is lower(), as in PostgreSQL. */
+static void casefold_in(struct analyzer *z, uint32_t collation, struct expr **io)
+{
+    struct collation c = collation_get(
+        z->env, z->a, collation != COLLATION_CONFLICT ? oid_of(collation) : COLLATION_DEFAULT);
+    const char *locale = collation_case(z->a, c);
+    if (locale != NULL) {
+        uint32_t func = c.icu_locale != NULL ? FUNC_ID_COLLATED_FOLD : FUNC_ID_COLLATED_LOWER;
+        *io = call_in(z, locale, func, TYPE_TEXT, (*io)->args[0], NULL);
+    }
+}
+
 static struct status *collation_for(struct analyzer *z, uint32_t collation, struct expr **io)
 {
     TRY(collation_check_type(z->a, (*io)->args[0]->type));
@@ -576,6 +590,7 @@ struct status *collate_node(struct analyzer *z, struct expr **io)
     if (is_call && e->func->id == FUNC_ID_COLLATION_FOR) {
         return collation_for(z, collation, io);
     }
+    regex_call_prepare(z, *io);
     bool is_within = e->nargs > 0 && collator_orders_within(e->args[0]->type);
     if (collation == 0 && !is_within) {
         return NULL;
@@ -603,6 +618,8 @@ struct status *collate_node(struct analyzer *z, struct expr **io)
         TRY(order_in(z, collation, io));
     } else if (is_call && (case_function(e->func) != 0 || is_ilike(e->func))) {
         TRY(case_in(z, collation, io));
+    } else if (is_call && e->func->id == FUNC_ID_CASEFOLD && !z->env->is_legacy_comparison) {
+        casefold_in(z, collation, io);
     } else if (is_call && strcmp(e->func->name, "array_sort") == 0) {
         TRY(sort_array_in(z, collation, *io));
     }

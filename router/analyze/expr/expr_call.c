@@ -6,19 +6,23 @@
  * of outer queries that it uses.
  */
 #include "analyze/analyze.h"
-#include "collate.h"
 #include "analyze/parse/new_words.h"
-#include "record.h"
 #include "analyze/parse/trace.h"
+#include "collate.h"
+#include "record.h"
 
+#include "analyze/routine/routines.h"
+#include "analyze/table_call.h"
 #include "analyze/unread_columns.h"
 #include "catalog/collation.h"
 #include "catalog/extension.h"
-#include "catalog/text_rules.h"
 #include "catalog/routine_uses.h"
+#include "catalog/text_rules.h"
+#include "input_call.h"
+#include "late_call.h"
 #include "parameters.h"
 #include "query_argument.h"
-#include "analyze/routine/routines.h"
+#include "regex_call.h"
 #include "row_address.h"
 #include "row_address_call.h"
 #include "search_call.h"
@@ -26,12 +30,9 @@
 #include "spatial_types.h"
 #include "sql/calls.h"
 #include "sql_json.h"
-#include "analyze/table_call.h"
 #include "transaction_ids.h"
 #include "type_call.h"
 #include "user_operators.h"
-#include "input_call.h"
-#include "late_call.h"
 #include "xml.h"
 
 #define FUNC_QUOTE_IDENT 1282
@@ -302,6 +303,7 @@ static struct status *resolve_call(struct analyzer *z, struct scope *sc,
     }
     if (f->class == FUNC_SET) {
         TRY(collate_check_search(z, e));
+        regex_call_prepare(z, e);
         return srf_call(z, sc, e, arena_strdup(z->a, name), out);
     }
     if (f->id == FUNC_PG_TYPEOF && query_ctid(z->q, raw[0]) != 0) {
@@ -386,7 +388,8 @@ static struct status *sublink_test(struct analyzer *z, struct scope *sc, const P
     } else if ((int)row->n_args != b->nouts) {
         TRY(row_items(z, sc, row, &given)); /* t.* stands for its columns. */
     } else {
-        given = (struct target_list){.n = b->nouts, .exprs = ARENA_ARRAY(z->a, struct expr *, b->nouts)};
+        given = (struct target_list){.n = b->nouts,
+                                     .exprs = ARENA_ARRAY(z->a, struct expr *, b->nouts)};
         for (int i = 0; i < given.n; i++) {
             TRY(analyze_expr(z, sc, row->args[i], &given.exprs[i]));
         }

@@ -7,6 +7,7 @@
 #include "sql_json.h"
 
 #include "record.h"
+#include "regex_call.h"
 #include "sql/sql_json.h"
 
 #define BEHAVIOR(name) PG_QUERY__JSON_BEHAVIOR_TYPE__JSON_BEHAVIOR_##name
@@ -297,6 +298,7 @@ static struct expr *with_lazy_values(struct analyzer *z, const struct expr *call
     struct expr *attempt =
         json_call(z, is_immutable ? FUNC_ID_JSON_ATTEMPT : FUNC_ID_JSON_ATTEMPT_SESSION,
                   TYPE_RECORD, call->nargs, call->args);
+    regex_call_prepare(z, attempt);
     struct expr *made = ARENA_NEW(z->a, struct expr);
     *made = (struct expr){
         .kind = EXPR_VALUE, .type = TYPE_RECORD, .typmod = -1, .negate = true, .location = -1};
@@ -359,6 +361,7 @@ struct status *json_query_expr(struct analyzer *z, struct scope *sc, const struc
     if (on_empty->kind == EXPR_CONST && on_error->kind == EXPR_CONST) {
         call->args[JSON_ARG_ON_EMPTY] = on_empty;
         call->args[JSON_ARG_ON_ERROR] = on_error;
+        regex_call_prepare(z, call);
         *out = fold(z, call);
     } else {
         *out = with_lazy_values(z, call, on_empty, on_error);

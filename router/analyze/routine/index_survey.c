@@ -4,6 +4,7 @@
 
 #include "analyze/analyze.h"
 #include "analyze/expr/collate.h"
+#include "analyze/expr/regex_call.h"
 
 #include "api/pb.h"
 #include "base/scoped.h"
@@ -616,6 +617,16 @@ static bool has_word_among(const char *text, const char *const *list)
     return has;
 }
 
+/* Whether the text may hold a pattern, or a call of casefold(), whose results have changed. */
+static bool may_match_differently(const struct plan_env *env, struct arena *a, const char *text)
+{
+    enum regex_rules rules = regex_rules_of(env, a, COLLATION_DEFAULT);
+    bool has_pattern = strchr(text, '~') != NULL || strcasestr(text, "regex") != NULL ||
+                       strcasestr(text, "similar") != NULL || strcasestr(text, "substring") != NULL;
+    return (has_pattern && regex_rules_matter(rules, slice_str(text))) ||
+           (rules == REGEX_RULES_ASCII && strcasestr(text, "casefold") != NULL);
+}
+
 void key_warn_of_old_routines(const struct plan_env *env, const Sherd__V1__TableDesc *t,
                               const char *sql)
 {
@@ -637,9 +648,11 @@ void key_warn_of_old_routines(const struct plan_env *env, const Sherd__V1__Table
     for (size_t i = 0; !may_differ && i < holder->index_code->n_routine_id; i++) {
         const Sherd__V1__RoutineDesc *d =
             catalog_routine_by_id(env->catalog, holder->index_code->routine_id[i]);
-        may_differ = d != NULL && has_word_among(d->body, changed);
+        may_differ = d != NULL &&
+                     (has_word_among(d->body, changed) || may_match_differently(env, a, d->body));
         for (size_t k = 0; d != NULL && k < d->n_statements; k++) {
-            may_differ |= has_word_among(d->statements[k]->query_sql, changed);
+            may_differ |= has_word_among(d->statements[k]->query_sql, changed) ||
+                          may_match_differently(env, a, d->statements[k]->query_sql);
         }
     }
     if (may_differ) {

@@ -13,6 +13,7 @@
 #include "analyze/expr/row_collation.h"
 #include "catalog/collation.h"
 #include "catalog/covering.h"
+#include "sql/text/casefold.h"
 #include "sql/collator.h"
 #include "sql/search.h"
 #include "sql/spatial/index.h"
@@ -29,7 +30,7 @@ static void note_call(struct expr **node, void *ctx)
     if (f == NULL) {
         return;
     }
-    if (func_is_collated(f)) {
+    if (func_is_collated(f) || f->id == FUNC_ID_COLLATED_FOLD) {
         const struct expr *locale = (*node)->args[(*node)->nargs - 1];
         calls->icu |= locale->kind != EXPR_CONST || locale->value.is_null ||
                       !slice_eq(datum_slice(&locale->value), slice_str("C"));

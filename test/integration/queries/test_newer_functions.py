@@ -58,6 +58,9 @@ def functions_of_18(c):
             expect_as_postgres(answer(w.query(line), False), answer(theirs.query(line), False), line)
         words = "'ÀΣςſİıẞßǅ Ꭰꭰ ſKµ'"
         expect_as_postgres(w.rows(f"SELECT casefold({words})"), theirs.rows(f"SELECT casefold({words} COLLATE pg_c_utf8)"))
+        for collation in "C", "en-x-icu", "tr-x-icu":
+            sql = f"SELECT casefold('AI' || {words} COLLATE \"{collation}\")"
+            expect_as_postgres(w.rows(sql), theirs.rows(sql))
     same(answer(w.query("SELECT uuidv7('-100 years')"), False)[0][0][0], "22008")
 
 

@@ -167,6 +167,36 @@ def indexes_keep_their_comparisons_until_reindex(w):
     same(warnings(), [])
 
 
+# Up to release 0.10, these conditions were false for the row below.
+PATTERNS = (r"u ~ '^(?i:[\x4e00-\x9fff])'", r"c !~ '\w'", "casefold(c) = c",
+            r"""JSON_EXISTS(j, '$ ? (@ like_regex "^(?i:[\\x4e00-\\x9fff])")')""")
+
+
+def create_pattern_indexes(w):
+    w.rows('CREATE TABLE matched (id int PRIMARY KEY, u text, c text COLLATE "C", j jsonb)')
+    w.rows("""INSERT INTO matched VALUES (1, '中É', '中É', '"中"'); CREATE INDEX plain_pattern ON matched (u) WHERE c ~ '^a+'""")
+    for i, condition in enumerate(PATTERNS):
+        w.rows(f"CREATE UNIQUE INDEX pattern_{i} ON matched (u) WHERE {condition}")
+        same(w.rows(f"SELECT id FROM matched WHERE {condition}"), [("1",)])
+
+
+def indexes_keep_their_patterns_until_reindex(w):
+    copy = "INSERT INTO matched SELECT 2, u, c, j FROM matched"
+    w.rows("SET enable_seqscan = off")
+    expect("plain_pattern" in str(w.rows("EXPLAIN SELECT id FROM matched WHERE u = 'a' AND c ~ '^a+'")), "an index is lost")
+    same({(kind, b"compares by" in body) for kind, body in w.query(copy) if kind in b"NE"}, {(b"N", True)})
+    w.rows("DELETE FROM matched WHERE id = 2")
+    for i, condition in enumerate(PATTERNS):
+        sql = f"SELECT id FROM matched WHERE u = '中É' AND {condition}"
+        same(w.rows(sql), [("1",)])
+        w.rows(f"REINDEX INDEX pattern_{i}")
+        expect(f"pattern_{i}" in str(w.rows(f"EXPLAIN {sql}")), sql)
+        same(w.rows(sql), [("1",)])
+        same(w.rows("SELECT * FROM sherd_check('matched')"), [])
+    same(state_of(w, copy), "23505")
+    same(w.rows(r"SELECT '中' ~ '(?i:[\u4e2d])', '0' ~ '(?i:[\x4e00])', 'é' ~ '(?i:\w)' COLLATE ucs_basic"), [("t", "f", "f")])
+
+
 def functions_of_old_indexes_are_reported():
     with Stored("consumers-0.9.1", "one-node.tar.xz", 1) as c:
         c.connect_retry().close()
@@ -187,6 +217,7 @@ def functions_of_old_indexes_are_reported():
             return [any(kind == b"N" and b"a function in a key" in body for kind, body in list(w.query(sql)))
                     for sql in ("INSERT INTO called SELECT 1, 1 WHERE false", "SELECT * FROM called WHERE differs(n, r) = 1")]
 
+        create_pattern_indexes(w)
         c.cli("upgrade", "finish", "-p", str(c.port + 1))
         same(warnings(), [True, True])
         w.rows("REINDEX TABLE called")
@@ -199,6 +230,7 @@ def functions_of_old_indexes_are_reported():
         same(w.rows("SELECT * FROM sherd_check('boxes')"), [])
         w.rows("DELETE FROM boxes WHERE hashtext((b).mail) = hashtext('Ann')")
         same(w.rows("TABLE letters"), [("(ann)",)])
+        indexes_keep_their_patterns_until_reindex(w)
 
 
 def main():

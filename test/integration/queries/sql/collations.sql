@@ -112,3 +112,13 @@ INSERT INTO river SELECT v, v FROM unnest('{Nile,NILE,nile,Amur,Amur,Volga}'::te
 SELECT lower(mode() WITHIN GROUP (ORDER BY name)), lower(mode() WITHIN GROUP (ORDER BY plain COLLATE any_case DESC)), mode() WITHIN GROUP (ORDER BY name COLLATE "C") FROM river
 SELECT lower((mode() WITHIN GROUP (ORDER BY ARRAY[name]))[1]), lower(mode() WITHIN GROUP (ORDER BY name::varchar)) FROM river
 SELECT dense_rank('volga') WITHIN GROUP (ORDER BY name), cume_dist('nILE') WITHIN GROUP (ORDER BY name), lower(percentile_disc(0.5) WITHIN GROUP (ORDER BY name)) FROM river
+-- Under "C", a regular expression classifies only ASCII characters.
+create table spelled (id int primary key, c text collate "C", d text collate "en-x-icu", n name)
+insert into spelled select i, s, s, s from unnest(array['é', 'Éé', 'aéB', 'aA', U&'a\2003b', '«x»']) with ordinality u (s, i)
+select id, p, c ~ p, c ~* p, n !~ p, regexp_replace(c, p, '_', 'gi') from spelled, unnest(array['^\w+$', '\W', '\s', '[[:upper:]]', '[^[:alpha:]]', '[[:punct:]]', '[[:print:]]', 'É', '[À-Ö]', '[A-Ê]', 'a\M', '\yB', '(.)\1', '[[=É=]]', '\u00c9']) p
+select id, c ~ '^\w+$', d ~ '^\w+$', d ~ '^\w+$' collate "POSIX", c ~* 'É', c ~ any (array['^\w+$', 'x']), c similar to '[[:alpha:]]+', substring(c similar '#"#w+#"%' escape '#'), substring(c from '\w+'), regexp_count(c, '\w') from spelled
+select id from spelled where c ~ '^\w+$'
+select id, regexp_matches(c, '\w+', 'g') from spelled
+select id, part from spelled, regexp_split_to_table(c, '\W') part
+create unique index on spelled (regexp_replace(c, '\W', '', 'g')) where id > 1
+insert into spelled values (7, 'aöB')

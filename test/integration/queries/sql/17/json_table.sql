@@ -50,3 +50,11 @@ MERGE INTO stock USING JSON_TABLE('[{"sku": "a", "n": 5}, {"sku": "c", "n": 1}]'
 UPDATE stock SET n = n + v FROM JSON_TABLE('{"b": 3}', '$.keyvalue()' COLUMNS (key text, v int PATH '$.value')) WHERE key = sku
 DELETE FROM stock USING JSON_TABLE('["c"]', '$[*]' COLUMNS (gone text PATH '$')) WHERE gone = sku
 SELECT * FROM stock
+-- A column raises its error even if the query does not use it or its row.
+SELECT count(*) FROM JSON_TABLE('[1, "x"]', '$[*]' COLUMNS (a int PATH '$' ERROR ON ERROR))
+SELECT n FROM JSON_TABLE('[1, "x"]', '$[*]' COLUMNS (n FOR ORDINALITY, a int PATH '$' ERROR ON ERROR)) WHERE n = 1
+SELECT a FROM JSON_TABLE('{"a": 1, "l": [{}]}', '$' COLUMNS (a int, NESTED '$.l[*]' COLUMNS (b int ERROR ON EMPTY)))
+SELECT a FROM JSON_TABLE('{"a": 1, "l": []}', '$' COLUMNS (a int, NESTED '$.l[*]' COLUMNS (b int ERROR ON EMPTY)))
+SELECT sku FROM stock, JSON_TABLE(to_jsonb(sku), '$' COLUMNS (a int PATH '$' ERROR ON ERROR)) WHERE sku = 'a'
+SELECT sku FROM stock WHERE sku = 'a' AND EXISTS (SELECT FROM JSON_TABLE(to_jsonb(sku), '$' COLUMNS (a int PATH '$' ERROR ON ERROR)))
+SELECT sku, a FROM stock LEFT JOIN JSON_TABLE(to_jsonb(n), '$' COLUMNS (a int PATH '$' ERROR ON ERROR)) ON a > 4
