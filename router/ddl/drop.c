@@ -293,7 +293,7 @@ struct status *ddl_drop_database(struct ddl *d, const PgQuery__DropdbStmt *s)
     cron_note_database_drop(d, db->id);
     ddl_compare(d, key_id4(d, "db/", db->id)); /* It may be altered during a wait for locks. */
     TRY(ddl_apply(d));
-    database_lock_take(d->schema, db->id);
+    TRY(database_lock_take(d->f, d->schema, db->id));
     if (database_needs_tombstone(d, db->id)) {
         TRY(drop_large_database(d, db->id));
     } else {

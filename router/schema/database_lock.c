@@ -2,7 +2,10 @@
 #include "database_lock.h"
 
 #include "base/mem.h"
+#include "base/scoped.h"
 #include "change.h"
+#include "metadata/key_kinds.h"
+#include "router/env.h"
 #include "schema_txn_impl.h"
 #include "txn/txn_uses.h"
 
@@ -16,17 +19,48 @@ static bool is_listed(const uint32_t *ids, size_t count, uint32_t id)
     return false;
 }
 
-void database_lock_take(struct schema_txn *s, uint32_t database_id)
+struct table_list {
+    struct catalog *catalog;
+    struct buf *tables; /* struct plan_dep */
+};
+
+static bool list_permanent_table(void *ctx, struct slice key, const void *descriptor)
+{
+    const struct table_list *x = ctx;
+    if (meta_key_has(key, "table/")) {
+        const Sherd__V1__TableDesc *t = descriptor;
+        const Sherd__V1__SchemaDesc *schema = catalog_schema_by_id(x->catalog, t->schema_id);
+        if (schema == NULL || schema->temp_node == 0) {
+            struct plan_dep dep = {t->id, t->version, TABLE_ACCESS_EXCLUSIVE};
+            buf_put(x->tables, &dep, sizeof(dep));
+        }
+    }
+    return true;
+}
+
+static struct status *lock_permanent_tables(struct fiber *f, struct schema_txn *s,
+                                            uint32_t database_id)
+{
+    SCOPED_BUF(tables);
+    struct table_list x = {schema_catalog(s), &tables};
+    catalog_each_in_database(x.catalog, database_id, list_permanent_table, &x);
+    catalog_unref(x.catalog);
+    return schema_lock_tables(f, s, (const void *)tables.data,
+                              (int)(tables.len / sizeof(struct plan_dep)), false, "DROP DATABASE");
+}
+
+struct status *database_lock_take(struct fiber *f, struct schema_txn *s, uint32_t database_id)
 {
     size_t at = (size_t)s->nschemas;
-    if (!is_listed(s->schemas, at, database_id)) {
-        s->schemas = mem_realloc(s->schemas, sizeof(*s->schemas) * (at + 1));
-        s->schema_revisions =
-            mem_realloc(s->schema_revisions, sizeof(*s->schema_revisions) * (at + 1));
-        s->schemas[at] = database_id;
-        s->schema_revisions[at] = 0; /* No schema has this id. */
-        s->nschemas++;
+    if (is_listed(s->schemas, at, database_id)) {
+        return lock_permanent_tables(f, s, database_id);
     }
+    s->schemas = mem_realloc(s->schemas, sizeof(*s->schemas) * (at + 1));
+    s->schema_revisions = mem_realloc(s->schema_revisions, sizeof(*s->schema_revisions) * (at + 1));
+    s->schemas[at] = database_id;
+    s->schema_revisions[at] = 0; /* No schema has this id. */
+    s->nschemas++;
+    return NULL;
 }
 
 static uint64_t find_holder(struct router *r, uint32_t database_id)

@@ -10,8 +10,10 @@
 
 #include "schema_txn.h"
 
-/* Other sessions see it from the transaction's next lock on. */
-void database_lock_take(struct schema_txn *s, uint32_t database_id);
+/* Other sessions see it from the transaction's next lock on. Transactions that have used a table do not wait for
+ * it, so when the drop is retried after a conflict, this also locks the permanent tables. */
+struct status *database_lock_take(struct fiber *f, struct schema_txn *s,
+                                  uint32_t database_id) STATUS_MUST_CHECK;
 /* Call it before creating a schema. If it has to wait, it ends as schema_wait_for_job() does. */
 struct status *database_lock_await(struct fiber *f, struct schema_txn *s,
                                    uint32_t database_id) STATUS_MUST_CHECK;
