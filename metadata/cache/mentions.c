@@ -1,5 +1,5 @@
 /* See mentions.h. */
-#include "mentions.h"
+#include "metadata/mentions.h"
 
 #include "metadata/catalog.h"
 #include "sql/extension.h"

@@ -368,7 +368,8 @@ static struct status *publish(struct fiber *f, struct job_run *run, struct resto
     TRY(prepare(f, run, &d, more, out));
     trim_if_large(f, run);
     fiber_mask(f);
-    struct status *st = references_txn(f, d.router, &d.change, more, since, &is_done, &out->revision);
+    struct status *st =
+        references_txn(f, d.router, &d.change, more, since, NULL, &is_done, &out->revision);
     fiber_unmask(f);
     return st != NULL || is_done ? st : status_new(CONFLICT, "the schema was changed by another session");
 }

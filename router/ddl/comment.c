@@ -3,6 +3,7 @@
 
 #include "ddl/large/statements.h"
 #include "ddl/search/search.h"
+#include "catalog/extensions/extension_members.h"
 #include "catalog/names.h"
 #include "comment_kinds.h"
 #include "ddl/access/access.h"
@@ -311,8 +312,7 @@ struct forget_members {
 static bool forget_member(void *ctx, struct slice key, const void *descriptor)
 {
     const struct forget_members *x = ctx;
-    if (key_info_of(key)->kind == KEY_KIND_COMMENT &&
-        extension_of(((const Sherd__V1__CommentDesc *)descriptor)->object_id) == x->extension) {
+    if (extension_described_by(descriptor) == x->extension) {
         ddl_delete(x->d, arena_copy(x->d->a, key));
     }
     return true;

@@ -17,7 +17,7 @@ struct status *comment_find_other(struct ddl *d, const PgQuery__CommentStmt *s,
 /* Finds an object of any of the remaining kinds, as COMMENT ON names it. */
 struct status *comment_find_object(struct ddl *d, PgQuery__ObjectType type, PgQuery__Node *name,
                                    struct comment_target *out) STATUS_MUST_CHECK;
-/* Adds to the change the deletion of the comments on an extension and on its members. */
+/* Adds to the change the deletion of the comment on an extension, and of its members' comments and privileges. */
 void comments_forget_extension(struct ddl *d, const Sherd__V1__ExtensionDesc *x);
 
 #endif

@@ -208,6 +208,7 @@ struct status *ddl_apply(struct ddl *d)
     }
     members_record(d); /* First, because default privileges are not those of a script. */
     acl_follow(d);
+    TRY(extensions_note_mentioned(d));
     TRY(ddl_events_note_change(d));
     int mark = schema_mark(d->schema);
     struct status *st = schema_add(d->f, d->schema, &d->change.txn, d->compare_modes, d->tag);

@@ -45,6 +45,8 @@ struct status *extension_guard_type(struct ddl *d, const Sherd__V1__TypeDesc *t,
                                     const char *verb) STATUS_MUST_CHECK;
 /* As type_note_use(); nothing for EXTENSION_NONE. */
 void extension_note_use(struct ddl *d, enum extension e);
+/* The same for each built-in extension that a permanent object of the change may depend on. */
+struct status *extensions_note_mentioned(struct ddl *d) STATUS_MUST_CHECK;
 /* For each node of a tree whose text will be kept: a member gets the schema "#<extension>". */
 void extension_settle(struct ddl *d, ProtobufCMessage *m);
 

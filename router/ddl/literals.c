@@ -19,6 +19,7 @@
 #include "ddl/type/type.h"
 #include "print/print.h"
 #include "router_internal.h"
+#include "schema/references.h"
 #include "sql/array.h"
 #include "sql/types/reg_types.h"
 
@@ -211,6 +212,18 @@ static uint32_t object_named(struct ddl *d, type_oid type, struct slice text)
     return schema == NULL ? schema_oid_named(&d->x->env, name) : 0;
 }
 
+static uint32_t object_bound(struct ddl *d, type_oid type, struct slice text)
+{
+    uint32_t oid = object_named(d, type, text);
+    struct relation r;
+    if (type == TYPE_REGCLASS && d->schema != NULL) {
+        const struct plan_env *env = &d->x->env;
+        references_note_constant(d->schema, oid,
+                                 relation_by_oid(env->catalog, env->database_id, oid, d->a, &r));
+    }
+    return oid;
+}
+
 /* Appends the oids in an array of names; false if one of them names nothing. */
 static bool put_oids(struct ddl *d, type_oid element, struct slice text, struct buf *out)
 {
@@ -223,7 +236,7 @@ static bool put_oids(struct ddl *d, type_oid element, struct slice text, struct 
     array_shape(&array, &shape);
     struct datum *names = array_elements(d->a, &array, &n);
     for (int i = 0; i < n; i++) {
-        uint32_t oid = names[i].is_null ? 0 : object_named(d, element, datum_slice(&names[i]));
+        uint32_t oid = names[i].is_null ? 0 : object_bound(d, element, datum_slice(&names[i]));
         if (oid == 0 && !names[i].is_null) {
             return false;
         }
@@ -245,7 +258,7 @@ struct status *literal_bound(void *ctx, const struct literal *x, const char **ou
          !version_has(meta_version(d->router->meta), FEATURE_BOUND_DEFINITIONS))) {
         return NULL;
     }
-    uint32_t oid = element == 0 ? object_named(d, x->type, x->text) : 0;
+    uint32_t oid = element == 0 ? object_bound(d, x->type, x->text) : 0;
     if (oid != 0) {
         *out = arena_printf(d->a, "'%u'::%s", oid, type_find(x->type)->name);
     } else if (element != 0 && put_oids(d, element, x->text, &oids)) {

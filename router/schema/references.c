@@ -6,6 +6,7 @@
 #include "catalog/acl.h"
 #include "catalog/builtin_ids.h"
 #include "catalog/comments.h"
+#include "catalog/extensions/extension_members.h"
 #include "catalog/fields.h"
 #include "catalog/names.h"
 #include "catalog/objects.h"
@@ -42,6 +43,12 @@ struct changed_key {
     UT_hash_handle hh;
 };
 
+struct bound_constant {
+    struct bound_constant *older;
+    uint32_t id;
+    bool names_object;
+};
+
 struct reference_check {
     struct fiber *f;
     struct meta_client *meta;
@@ -49,6 +56,7 @@ struct reference_check {
     struct change change; /* a copy, which gets the conditions and further deletions */
     struct paged_list *more;
     uint64_t since;
+    const struct bound_constant *constants;
     struct id_facts *ids;
     struct changed_key *keys;
     bool has_conflict;
@@ -95,6 +103,15 @@ static struct status *visit_field(void *ctx, uint32_t *id, bool is_own)
     return NULL;
 }
 
+/* The members of a built-in extension have the same oids in all databases. Together they count as one column of
+ * their database. */
+static void visit_members(struct id_visitor *v, enum extension e, bool is_own)
+{
+    if (e != EXTENSION_NONE) {
+        visit_id(v, column_id(v->database, e), is_own);
+    }
+}
+
 static void visit_table_parts(struct id_visitor *v, const Sherd__V1__TableDesc *t)
 {
     for (size_t i = 0; v->defines_columns && i < t->n_columns; i++) {
@@ -123,12 +140,15 @@ static struct status *visit_descriptor(struct id_visitor *v, const struct key_in
     SCOPED_ARENA(a);
     void *m = NULL;
     TRY(pb_unpack(kind->type, a, value, &m));
+    visit_members(v, extension_described_by(m), false);
     if (kind->kind == KEY_KIND_TABLE) {
         visit_table_parts(v, m);
     } else if (kind->kind == KEY_KIND_TYPE) {
         visit_type_fields(v, m);
     } else if (kind->kind == KEY_KIND_ROUTINE) {
         ((Sherd__V1__RoutineDesc *)m)->language = 0;
+    } else if (kind->kind == KEY_KIND_EXTENSION) {
+        visit_members(v, extension_named(((Sherd__V1__ExtensionDesc *)m)->name), true);
     } else if (kind->kind == KEY_KIND_COMMENT) {
         Sherd__V1__CommentDesc *c = m;
         if (c->class_id == CLASS_PG_LANGUAGE || c->class_id == CLASS_PG_AM) {
@@ -351,6 +371,9 @@ static bool object_exists(struct reference_check *x, const struct id_facts *e)
     const struct catalog *c = x->catalog;
     uint32_t id = (uint32_t)e->id;
     const Sherd__V1__TableDesc *t = catalog_table_by_id(c, id);
+    if (id != e->id && id == e->database) {
+        return catalog_extension(c, id, extension_def(e->id >> COLUMN_SHIFT)->name) != NULL;
+    }
     if (id != e->id) {
         const Sherd__V1__TypeDesc *type = t == NULL ? catalog_type_by_id(c, id) : NULL;
         size_t number = e->id >> COLUMN_SHIFT;
@@ -372,6 +395,25 @@ static bool object_exists(struct reference_check *x, const struct id_facts *e)
     catalog_search_oid(c, id, offer_hit, &k);
     find_keys(&k, e);
     return k.visitor.is_found;
+}
+
+void references_note_constant(struct schema_txn *s, uint32_t oid, bool names_object)
+{
+    struct bound_constant *k = ARENA_NEW(s->arena, struct bound_constant);
+    *k = (struct bound_constant){s->constants, id_of_oid(oid), names_object};
+    s->constants = k;
+}
+
+static bool is_mere_number(const struct reference_check *x, uint64_t id)
+{
+    bool is_noted = false;
+    for (const struct bound_constant *k = x->constants; k != NULL; k = k->older) {
+        if (k->id == id && k->names_object) {
+            return false;
+        }
+        is_noted |= k->id == id;
+    }
+    return is_noted;
 }
 
 /* ---- rule 2: removed ids ---- */
@@ -435,7 +477,7 @@ static void check_referrers(struct reference_check *x, const struct id_facts *e)
 {
     struct key_finder k = {.visitor.x = x, .fn = check_stored_referrer};
     find_keys(&k, e);
-    if (e->id != e->database) {
+    if ((uint32_t)e->id != e->database) {
         return;
     }
     catalog_each_in_database(x->catalog, e->database, check_content, &k.visitor);
@@ -485,7 +527,8 @@ static struct status *check_change(struct reference_check *x)
             buf_put_u64(&removed, e->id);
             check_referrers(x, e);
         } else if ((e->facts & (IS_REFERENCED | WAS_DEFINED | IS_DEFINED)) == IS_REFERENCED) {
-            bool is_present = (e->facts & WAS_REFERENCED) != 0 || object_exists(x, e);
+            bool is_present =
+                (e->facts & WAS_REFERENCED) != 0 || object_exists(x, e) || is_mere_number(x, e->id);
             buf_put_u64(is_present ? &present : &absent, e->id);
         }
         TRY(turn_share(x->f));
@@ -521,8 +564,8 @@ static struct status *check_in_cache(struct reference_check *x, struct router *r
 }
 
 struct status *references_txn(struct fiber *f, struct router *r, const struct change *c,
-                              struct paged_list *more, uint64_t since, bool *out_is_done,
-                              uint64_t *out_revision)
+                              struct paged_list *more, uint64_t since, const struct schema_txn *s,
+                              bool *out_is_done, uint64_t *out_revision)
 {
     if (is_of_site(c)) {
         return meta_txn_paged(f, r->meta, &c->txn, more, out_is_done, out_revision);
@@ -533,6 +576,7 @@ struct status *references_txn(struct fiber *f, struct router *r, const struct ch
         struct reference_check x = {
             .f = f, .meta = r->meta, .change = *c, .more = more, .since = since};
         x.change.a = a;
+        x.constants = s != NULL ? s->constants : NULL;
         TRY(check_in_cache(&x, r));
         if (!x.has_conflict) {
             struct status *st =
@@ -562,7 +606,7 @@ struct status *references_commit(struct fiber *f, struct router *r, const struct
     bool is_done = false;
     uint64_t revision = 0;
     fiber_mask(f);
-    struct status *st = references_txn(f, r, c, NULL, since, &is_done, &revision);
+    struct status *st = references_txn(f, r, c, NULL, since, s, &is_done, &revision);
     if (st == NULL) {
         st = is_done ? meta_wait_revision(f, r->meta, revision)
                      : status_new(CONFLICT, "the schema was changed by another session");

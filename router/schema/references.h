@@ -18,11 +18,14 @@
 
 struct paged_list;
 
+/* A regclass constant may be any number. If it has named nothing all along, rule 1 does not apply to it. */
+void references_note_constant(struct schema_txn *s, uint32_t oid, bool names_object);
+
 /* As meta_txn_paged(), but `more` must have no key of a database's descriptor. The author of the change has
- * seen everything up to the revision `since`. */
+ * seen everything up to the revision `since`. `s` is its schema transaction, or NULL. */
 struct status *references_txn(struct fiber *f, struct router *r, const struct change *c,
-                              struct paged_list *more, uint64_t since, bool *out_is_done,
-                              uint64_t *out_revision) STATUS_MUST_CHECK;
+                              struct paged_list *more, uint64_t since, const struct schema_txn *s,
+                              bool *out_is_done, uint64_t *out_revision) STATUS_MUST_CHECK;
 /* As meta_commit(), for a change that was made from the catalog `seen`, or for NULL from the current one.
  * `s` is the schema transaction that this catalog is from, or NULL. */
 struct status *references_commit(struct fiber *f, struct router *r, const struct change *c,

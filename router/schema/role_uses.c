@@ -65,7 +65,7 @@ struct status *role_uses_commit(struct fiber *f, struct schema_txn *s, const str
         if (!add_to_change(s, &all, &newest) || newest == refused) {
             break;
         }
-        TRY(references_txn(f, s->router, &all, NULL, s->first_revision, out_is_done,
+        TRY(references_txn(f, s->router, &all, NULL, s->first_revision, s, out_is_done,
                            &s->decided_revision));
     }
     return NULL;

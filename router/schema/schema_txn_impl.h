@@ -75,9 +75,10 @@ struct schema_txn {
     bool has_cleanup;      /* its job outlives the commit */
     bool has_decided;      /* committed: */
     uint64_t decided_revision;
-    struct running_script *script; /* running_script.h; or NULL */
-    struct role_use *role_uses;    /* role_uses.h; newest first */
-    uint64_t first_revision;       /* Its statements have seen all changes up to here. */
+    struct running_script *script;    /* running_script.h; or NULL */
+    struct role_use *role_uses;       /* role_uses.h; newest first */
+    uint64_t first_revision;          /* Its statements have seen all changes up to here. */
+    struct bound_constant *constants; /* see references_note_constant() */
 };
 
 /* Appends an entry without effect to the log, so that a later savepoint has a later mark. */

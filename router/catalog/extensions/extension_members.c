@@ -1,7 +1,10 @@
 /* See extension_members.h. */
 #include "extension_members.h"
 
+#include "catalog/acl.h"
+#include "catalog/builtin_ids.h"
 #include "catalog/names.h"
+#include "catalog/objects.h"
 #include "reference_systems.h"
 
 /* Each list ends with NULL. */
@@ -111,4 +114,20 @@ bool extension_members_have(const struct extension_members *all, uint32_t id)
         }
     }
     return false;
+}
+
+/* The oids of collations and system relations may lie in an extension's range too. */
+enum extension extension_described_by(const ProtobufCMessage *m)
+{
+    if (m->descriptor == &sherd__v1__comment_desc__descriptor) {
+        const Sherd__V1__CommentDesc *c = (const Sherd__V1__CommentDesc *)m;
+        bool may_be_member = c->class_id != CLASS_PG_COLLATION && c->class_id != CLASS_PG_CLASS;
+        return may_be_member ? extension_of(c->object_id) : EXTENSION_NONE;
+    }
+    if (m->descriptor == &sherd__v1__access_desc__descriptor) {
+        const Sherd__V1__AccessDesc *list = (const Sherd__V1__AccessDesc *)m;
+        bool may_be_member = list->kind == ACL_FUNCTION || list->kind == ACL_TYPE;
+        return may_be_member ? extension_of(list->object_id) : EXTENSION_NONE;
+    }
+    return EXTENSION_NONE;
 }

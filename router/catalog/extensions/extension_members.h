@@ -23,5 +23,8 @@ bool extension_has_script(const char *name);
 struct extension_members extension_members_of(const struct catalog *c, uint32_t database_id,
                                               enum extension e);
 bool extension_members_have(const struct extension_members *all, uint32_t id);
+/* The built-in extension on whose compiled-in member this descriptor is a comment or a list of privileges.
+ * EXTENSION_NONE for any other descriptor. */
+enum extension extension_described_by(const ProtobufCMessage *m);
 
 #endif

@@ -2,10 +2,9 @@
 #ifndef ROUTER_DDL_COLLATIONS_H
 #define ROUTER_DDL_COLLATIONS_H
 
+#include "catalog/builtin_ids.h"
 #include "catalog/names.h"
 #include "ddl/ddl.h"
-
-#define CLASS_PG_COLLATION 3456
 
 /* ---- collations.c ---- */
 struct status *ddl_create_collation(struct ddl *d, const PgQuery__DefineStmt *s) STATUS_MUST_CHECK;

@@ -19,6 +19,11 @@
 #include "router_internal.h"
 #include "row_type.h"
 
+#include "metadata/extensions.h"
+#include "metadata/key_kinds.h"
+#include "metadata/mentions.h"
+#include "schema/schema_log.h"
+
 /* ---- using one ---- */
 
 static struct slice use_key(struct ddl *d, uint32_t id)
@@ -40,6 +45,51 @@ void type_note_use(struct ddl *d, type_oid type)
         object_note_use(d, key_id4(d, "type/", type_user_id(type)), type_user_id(type));
     }
     extension_note_use(d, extension_of(type));
+}
+
+struct mentioned {
+    const struct catalog *catalog;
+    uint32_t extensions;
+    bool is_temporary;
+};
+
+static void see_mention(void *ctx, uint32_t id)
+{
+    struct mentioned *m = ctx;
+    const Sherd__V1__SchemaDesc *schema = catalog_schema_by_id(m->catalog, id);
+    m->is_temporary |= schema != NULL && schema->temp_node != 0;
+    m->extensions |= EXTENSION_BIT(extension_of(id));
+}
+
+/* DROP EXTENSION finds its dependents by the same mentions, so no kind of use can be forgotten here. */
+struct status *extensions_note_mentioned(struct ddl *d)
+{
+    if (d->x == NULL || catalog_next_extension(d->catalog, d->x->env.database_id, NULL) == NULL) {
+        return NULL;
+    }
+    uint32_t extensions = 0;
+    for (size_t i = 0; i < d->change.txn.n_puts; i++) {
+        const Sherd__V1__MetaPut *put = d->change.txn.puts[i];
+        const struct key_info *k = key_info_of(pb_slice(put->key));
+        if (k->kind == KEY_KIND_TABLE || k->kind == KEY_KIND_TYPE || k->kind == KEY_KIND_ROUTINE) {
+            SCOPED_ARENA(a);
+            void *descriptor = NULL;
+            struct mentioned m = {.catalog = d->catalog};
+            TRY(pb_unpack(k->type, a, pb_slice(put->value), &descriptor));
+            mentions_each(descriptor, see_mention, &m);
+            extensions |= m.is_temporary ? 0 : m.extensions;
+        }
+    }
+    EACH_EXTENSION(x, d->catalog, d->x->env.database_id)
+    {
+        enum extension e = extension_named(x->name);
+        struct slice logged; /* If so, it is noted already, or is being dropped. */
+        if ((extensions & EXTENSION_BIT(e)) != 0 &&
+            !schema_logged_value(d->schema, use_key(d, x->id), &logged)) {
+            extension_note_use(d, e);
+        }
+    }
+    return NULL;
 }
 
 static uint64_t use_revision(struct ddl *d, uint32_t id)

@@ -56,6 +56,7 @@ WRITES = {
     "COMMENT ON SEQUENCE s.q IS 'x'": "sequence", "COMMENT ON TYPE s.e IS 'x'": "type", "COMMENT ON TYPE s.t IS 'x'": "table",
     "COMMENT ON FUNCTION s.f IS 'x'": "function", "COMMENT ON PUBLICATION pub IS 'x'": "publication",
     "COMMENT ON EXTENSION citext IS 'x'": "extension", "COMMENT ON LANGUAGE sql IS 'x'": "",
+    "COMMENT ON TYPE citext IS 'x'": "extension", "GRANT EXECUTE ON FUNCTION citext_eq TO r": "role extension",
     "CREATE SCHEMA n AUTHORIZATION r": "role", "CREATE TABLE s.n (id serial, e s.e)": "schema type",
     "CREATE TEMP TABLE n (e s.e)": "type", "CREATE TABLE n (id int DEFAULT nextval('s.q'))": "schema sequence",
     "CREATE TABLE n (id int REFERENCES s.t, name citext)": "table extension", "CREATE SEQUENCE s.n OWNED BY s.t.c": "table column",
@@ -186,6 +187,7 @@ def parts_of_objects(server, admin):
     with contextlib.closing(server.connect()) as conn:
         query(conn, """BEGIN; COMMENT ON COLUMN pair.a IS 'on field'; COMMENT ON CONSTRAINT k ON DOMAIN positive IS 'on check';
                        CREATE TABLE n (a int, b int); CREATE STATISTICS n ON a, b FROM n; COMMENT ON STATISTICS n IS 'on statistics'""")
+        query(conn, "CREATE TABLE numbers (r regclass DEFAULT '999999'::regclass, a regclass[] DEFAULT '{999998}')")  # They name nothing.
         query(admin, "DROP TYPE large")
         query(conn, "COMMIT")
         query(conn, "BEGIN; ALTER TYPE pair DROP ATTRIBUTE b; DROP ROLE postgres")
@@ -195,6 +197,45 @@ def parts_of_objects(server, admin):
     found = [text for text, in query(admin, comments)]
     expect(found == ["on check", "on field", "on language", "on statistics"], f"the comments are {found}")
     expect(not query(admin, "SELECT * FROM pg_db_role_setting"), "a setting has outlived its role")
+
+
+def members_of_extensions(server, admin):
+    """The view and the collation have oids in the range of citext, but are not its members."""
+    write = "COMMENT ON TYPE citext IS 'x'; REVOKE EXECUTE ON FUNCTION citext_eq FROM PUBLIC"
+    drop = "DROP EXTENSION citext"
+    query(admin, "REVOKE SELECT ON pg_user_mappings FROM PUBLIC; COMMENT ON COLLATION ucs_basic IS 'x'")
+    before = catalog_keys(server)
+    with contextlib.closing(server.connect()) as conn:
+        for first, second in (write, drop), (drop, write), ("SELECT", f"{write}; {drop}"):
+            query(admin, "CREATE EXTENSION citext")
+            query(conn, f"BEGIN; {first}")
+            query(admin, second)
+            attempt(conn, "COMMIT")
+            differing = catalog_keys(server) ^ before
+            expect(not differing, f"{first} / {second}: these keys differ: {differing}")
+        for extension, write in (("intarray", "CREATE VIEW late AS SELECT '{1}'::int[] - 1"),
+                                 ("pg_trgm", "CREATE OPERATOR ### (leftarg = text, rightarg = text, function = similarity)"),
+                                 ("vector", "COMMENT ON ACCESS METHOD hnsw IS 'x'")):
+            query(admin, f"CREATE EXTENSION {extension}")
+            interleave(conn, write, admin, f"DROP EXTENSION {extension}", "open write", 0)
+            expect(catalog_keys(server) == before, f"{write} has outlived the extension")
+
+
+def drop_after_conflict(server, admin):
+    """A drop that has lost a schema to another session locks the tables before it waits for the next one."""
+    waiting = "SELECT 1 FROM pg_stat_activity WHERE %s = ANY (pg_blocking_pids(pid))"
+    query(admin, "CREATE DATABASE d")
+    with concurrent.futures.ThreadPoolExecutor() as pool, contextlib.ExitStack() as stack:
+        first, second, reader, dropper = (stack.enter_context(contextlib.closing(server.connect(name))) for name in (*"ddd", "sherd"))
+        query(reader, "CREATE TABLE t (); CREATE SCHEMA a; CREATE SCHEMA b")
+        query(reader, "BEGIN; SELECT FROM t")
+        query(first, "BEGIN; DROP SCHEMA a")
+        query(second, "BEGIN; DROP SCHEMA b")
+        dropping = pool.submit(query, dropper, "DROP DATABASE d")
+        for conn in first, reader, second:
+            await_that(lambda: query(admin, waiting % conn.get_backend_pid()), "a waiting drop", PATIENCE)
+            query(conn, "ROLLBACK")
+        dropping.result()
 
 
 def old_orphans_do_not_block(server):
@@ -249,7 +290,9 @@ def main():
         for arguments in races:
             race(s, admin, *arguments)
         unrelated_changes_commit(s, admin)
+        drop_after_conflict(s, admin)
         stored.await_none(lambda: catalog_keys(s) ^ before, "these keys differ")
+        members_of_extensions(s, admin)
         parts_of_objects(s, admin)
         old_orphans_do_not_block(s)
 
