@@ -7,7 +7,7 @@
 
 #include <stdlib.h>
 
-enum { PAGE_BYTES = 64 << 10, PAGE_ITEMS = 256 };
+enum { PAGE_BYTES = 64 << 10, PAGE_ITEMS = 256, FIRST_PAGE_ITEMS = 8 };
 
 struct compressed_page {
     struct slice bytes;
@@ -53,7 +53,9 @@ static void expect_success(const struct status *st)
 
 uint32_t paged_list_add(struct paged_list *l, struct slice bytes)
 {
-    if (l->open.bytes.len >= PAGE_BYTES || l->count - l->closed == PAGE_ITEMS) {
+    /* The first pages are short, so that small lists take the same paths as large ones. */
+    uint32_t limit = l->closed < PAGE_ITEMS / 2 ? FIRST_PAGE_ITEMS + l->closed : PAGE_ITEMS;
+    if (l->open.bytes.len >= PAGE_BYTES || l->count - l->closed == limit) {
         SCOPED_BUF(compressed);
         expect_success(compress_bytes(buf_slice(&l->open.bytes), &compressed));
         struct compressed_page page = {arena_drain(l->arena, &compressed), l->closed, l->count};

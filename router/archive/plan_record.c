@@ -3,10 +3,12 @@
 
 #include "api/archive_messages.h"
 #include "api/compress.h"
+#include "base/order.h"
 #include "base/turn.h"
 #include "metadata/large_catalog.h"
 
-enum { PAGE_ARENA_BYTES = 256 << 10 };
+/* The first page is short, so that small plans take the same paths as large ones. */
+enum { FIRST_ARENA_BYTES = 16 << 10, PAGE_ARENA_BYTES = 256 << 10 };
 
 static bool is_paged(const struct plan_writer *w)
 {
@@ -42,12 +44,12 @@ struct plan_writer *plan_writer_create(struct ddl *head, bool is_branch)
     return w;
 }
 
-static struct status *measure(const struct plan_writer *w, const struct ddl *d, uint64_t *io_bytes)
+static struct status *measure(const struct ddl *d, struct change_size *io)
 {
     for (size_t i = 0; i < d->change.txn.n_puts; i++) {
         const Sherd__V1__MetaPut *put = d->change.txn.puts[i];
-        *io_bytes += catalog_key_bytes(pb_slice(put->key), pb_slice(put->value));
-        *io_bytes += w->is_branch ? put->value.len : 0; /* A branch keeps its first definitions. */
+        io->in_catalog += catalog_key_bytes(pb_slice(put->key), pb_slice(put->value));
+        io->packed += put->value.len;
         if (i % TURN_LOOK_EACH == TURN_LOOK_EACH - 1) {
             TRY(turn_share(d->f));
         }
@@ -57,9 +59,25 @@ static struct status *measure(const struct plan_writer *w, const struct ddl *d, 
 
 struct status *plan_writer_measure(const struct plan_writer *w, uint64_t *out_bytes)
 {
-    *out_bytes = w->catalog_bytes;
-    TRY(measure(w, &w->page, out_bytes));
-    return measure(w, w->head, out_bytes);
+    enum {
+        LEADER_COPIES = 3, /* of a change: the request, the new state and the log entries */
+        HEAD_COPIES = 2,   /* of the part that is not in pages, in the job */
+        RECORD_COPIES = 5, /* of the plan: in the log, the replica, the cache, and two in the job */
+    };
+    SCOPED_ARENA(a);
+    ProtobufCBinaryData small_head;
+    TRY(message_compress(w->head->f, &w->head->change.txn, a, &small_head));
+    uint64_t record = small_head.len + w->compressed.len;
+    struct change_size head = {0};
+    struct change_size pages = w->size;
+    TRY(measure(w->head, &head));
+    TRY(measure(&w->page, &pages));
+    uint64_t packed = head.packed + pages.packed;
+    uint64_t origin = w->is_branch ? packed : 0; /* A branch keeps its first definitions. */
+    uint64_t during_commit = (LEADER_COPIES * (packed + origin)) + (HEAD_COPIES * head.packed);
+    uint64_t afterwards = head.in_catalog + pages.in_catalog + origin;
+    *out_bytes = max_u64(during_commit, afterwards) + (RECORD_COPIES * record);
+    return NULL;
 }
 
 static struct status *end_page(struct plan_writer *w)
@@ -69,7 +87,7 @@ static struct status *end_page(struct plan_writer *w)
     page.change = &w->page.change.txn;
     page.tables = w->tables.v;
     page.n_tables = (size_t)w->tables.n;
-    TRY(measure(w, &w->page, &w->catalog_bytes));
+    TRY(measure(&w->page, &w->size));
     TRY(message_compress(w->page.f, &page, w->page.a, &bytes));
     buf_put_slice(&w->compressed, pb_slice(bytes));
     begin_page(w);
@@ -78,7 +96,8 @@ static struct status *end_page(struct plan_writer *w)
 
 struct status *plan_writer_step(struct plan_writer *w)
 {
-    return is_paged(w) && arena_used(w->page.a) >= PAGE_ARENA_BYTES ? end_page(w) : NULL;
+    size_t limit = w->compressed.len == 0 ? FIRST_ARENA_BYTES : PAGE_ARENA_BYTES;
+    return is_paged(w) && arena_used(w->page.a) >= limit ? end_page(w) : NULL;
 }
 
 struct status *plan_writer_finish(struct plan_writer *w, Sherd__V1__RestorePlan *plan,
@@ -97,6 +116,7 @@ struct status *plan_writer_finish(struct plan_writer *w, Sherd__V1__RestorePlan 
     TRY(end_page(w));
     TRY(message_compress(d->f, plan, a, &head));
     record.compressed = pb_bytes(arena_concat(a, pb_slice(head), buf_slice(&w->compressed)));
+    buf_deinit(&w->compressed);
     record.ids = plan->ids;
     record.n_ids = plan->n_ids;
     ddl_put(d, key_id8(d, KEY_PLAN, job), &record);

@@ -20,7 +20,9 @@ struct plan_writer {
     /* The rest is private. */
     struct ddl *head, page;
     struct buf compressed;
-    uint64_t catalog_bytes;
+    struct change_size {
+        uint64_t packed, in_catalog;
+    } size; /* of the compressed pages' keys, in bytes */
     bool is_branch;
 };
 
@@ -28,7 +30,7 @@ struct plan_writer {
 struct plan_writer *plan_writer_create(struct ddl *head, bool is_branch);
 /* Between two objects: ends the page if it is full. */
 struct status *plan_writer_step(struct plan_writer *w) STATUS_MUST_CHECK;
-/* An estimate of the memory that each node needs for the change so far. */
+/* An estimate of the most memory that a node needs for the change so far, also as the metadata leader. */
 struct status *plan_writer_measure(const struct plan_writer *w,
                                    uint64_t *out_bytes) STATUS_MUST_CHECK;
 /* Adds the record to the change `d`. It sets `change` and `tables` of the plan. */

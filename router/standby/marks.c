@@ -360,15 +360,20 @@ static const Sherd__V1__StandbyMark *mark_to_join(struct ddl *d, const struct si
 struct status *marks_check_memory(struct fiber *f, struct router *r,
                                   const struct change_list *changes, uint32_t *out_mb)
 {
+    enum { PART_COPIES = 5 }; /* in the log, the replica, the cache, and two in the job */
     uint64_t bytes = 0;
+    uint64_t packed = 0;
     for (uint32_t i = 0; i < change_list_count(changes); i++) {
         Sherd__V1__MetaChange x = change_list_at(changes, i);
         struct slice key = pb_slice(x.key);
         if (!x.deleted && !meta_get(r->meta, key, NULL, NULL)) {
             bytes += catalog_key_bytes(key, pb_slice(x.value));
+            packed += x.value.len;
         }
         TRY(i % CHANGES_AT_ONCE == CHANGES_AT_ONCE - 1 ? turn_share(f) : NULL);
     }
+    uint64_t compressed = arena_used(changes->a); /* It includes deletions, which need no room. */
+    bytes += PART_COPIES * (compressed < packed ? compressed : packed);
     *out_mb = catalog_reservation_mb(r->meta, bytes);
     return catalog_check_memory(f, r->meta, *out_mb);
 }

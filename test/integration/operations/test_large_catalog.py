@@ -12,15 +12,18 @@ import concurrent.futures
 import contextlib
 import os
 import pathlib
+import random
 import re
 import signal
 import tempfile
+import threading
 import time
 import unittest.mock
 
 import psycopg2.errors
 
 from cluster import Cluster, query
+from s3_store import KEY_ID, SECRET, Store
 from server import PORTS, Server, await_that, expect, metric
 from sites import one, status
 
@@ -189,17 +192,33 @@ def expect_nothing_restored(target):
 
 
 def cancel(source, args):
-    """A restore that is cancelled while its plan is logged leaves nothing, and can be repeated. It needs --long."""
-    url = f"'file://{args.dir}/store'"
-    query(source.connect(), f"BACKUP CLUSTER TO {url}")
-    with PatientServer(values=args.values) as target, concurrent.futures.ThreadPoolExecutor() as pool:
-        conn = target.start().connect()
-        running = pool.submit(query, conn, f"RESTORE CLUSTER FROM {url}")
-        await_that(lambda: running.done() or metric(target.ports["http"], "sherd_meta_pieces_total"), "a piece in the log", PATIENCE)
-        query(target.connect(), "SELECT sherd_cancel_job(job_id) FROM sherd_jobs")
-        expect(isinstance(running.exception(), psycopg2.errors.QueryCanceled), f"it ended with {running.exception()!r}")
-        expect_nothing_restored(target)
-        query(conn, f"RESTORE CLUSTER FROM {url}")
+    """A cancelled restore leaves nothing, and can be repeated. The store withholds the rows, so it cannot finish first."""
+    asked, released = threading.Event(), threading.Event()
+
+    def withhold_rows(request):
+        if "/store/d/" in request.path and not released.is_set():
+            asked.set()
+            released.wait(PATIENCE)
+
+    query(source.connect(), f"BACKUP CLUSTER TO 'file://{args.dir}/store'")
+    credentials = pathlib.Path(args.dir, "credentials")
+    credentials.touch(0o600)
+    credentials.write_text(f"[store]\naws_access_key_id = {KEY_ID}\naws_secret_access_key = {SECRET}\n")
+    with (concurrent.futures.ThreadPoolExecutor() as pool, Store() as store,
+          PatientServer(values={**args.values, "backup.credentials_file": credentials}) as target):
+        store.objects = {str(p.relative_to(args.dir)): p.read_bytes() for p in pathlib.Path(args.dir, "store").rglob("*") if p.is_file()}
+        store.trouble = withhold_rows
+        conn, other = target.start().connect(), target.connect()
+        statement = f"RESTORE CLUSTER FROM '{store.url('store')}'"
+        for what, has_come in ("a request for rows", asked.is_set), ("the job", lambda: query(other, "TABLE sherd_jobs")):
+            released.clear()
+            running = pool.submit(query, conn, statement)
+            await_that(lambda: running.done() or has_come(), what, PATIENCE)
+            query(other, "SELECT sherd_cancel_job(job_id) FROM sherd_jobs")
+            released.set()
+            expect(isinstance(running.exception(), psycopg2.errors.QueryCanceled), f"it ended with {running.exception()!r}")
+            expect_nothing_restored(target)
+        query(conn, statement)
         expect_whole(target.connect, "d1", args)
 
 
@@ -228,6 +247,25 @@ def expect_reserving(server, statement, reserves=True):
     print(f"{statement} reserves {sorted(seen)} MB", flush=True)
     expect((max(seen) > 0) == reserves, f"it has reserved {max(seen)} MB")
     await_that(lambda: reserved_mb(server) == 0, "the end of the reservation", PATIENCE)
+    return max(seen)
+
+
+def peak(source, args):
+    """The reservation covers the metadata leader's peak, even if definitions are long and do not compress. It needs --long."""
+    url = f"'file://{args.dir}/noise'"
+    rng = random.Random(1)
+    query(source.connect(), "CREATE DATABASE noise")
+    with contextlib.closing(source.connect("noise")) as conn:
+        for n in range(250):
+            query(conn, f"CREATE TABLE t{n} (note text DEFAULT '{rng.randbytes(100000).hex()}')")
+    query(source.connect(), f"BACKUP DATABASE noise TO {url}")
+    with PatientServer(values=args.values) as target:
+        target.start()
+        for statement in f"RESTORE DATABASE noise FROM {url}", "CREATE DATABASE twig TEMPLATE noise MAX_COPY_BYTES 0":
+            with step("peak", target):
+                reserved = expect_reserving(target, statement)
+            taken = growth.pop("peak")
+            expect(taken <= reserved + FIXED_MB, f"{statement} has taken {taken} MB, but reserved {reserved} MB")
 
 
 def trial(source, args):
@@ -314,7 +352,7 @@ def small_node(source, args):
 
 
 def failover(source, args):
-    """The metadata leader of three nodes is killed while it logs the plan of a restore, and again after a drop."""
+    """The metadata leader of three nodes is killed while it logs a large change of a restore, and again after a drop."""
     def read(node, name):
         return metric(c.sql_port(node) + PORTS.index("http"), name)
 
@@ -428,7 +466,7 @@ def full(_, args):
 
 CASES = {"restore": restore, "standby": standby, "branch": branch, "failover": failover, "cancel": cancel, "trial": trial,
          "refusal": refusal, "small_node": small_node, "reservation": reservation, "full": full, "tried": measured_trial,
-         "indexes": indexes, "beside": restore_beside_statements, "create": lambda *_: None}
+         "indexes": indexes, "beside": restore_beside_statements, "peak": peak, "create": lambda *_: None}
 
 
 def run(args):
