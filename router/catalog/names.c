@@ -2,6 +2,7 @@
 #include "names.h"
 
 #include "base/check.h"
+#include "base/scoped.h"
 #include "name_uses.h"
 
 #include <stdlib.h>
@@ -90,10 +91,12 @@ const char *quote_name(struct arena *a, const char *name)
 {
     const struct func_def *fn = func_by_id(FUNC_QUOTE_IDENT);
     ASSERT(fn != NULL);
-    struct eval_ctx ctx = {.arena = a};
+    SCOPED_ARENA(scratch);
+    arena_set_account(scratch, NULL); /* A refusal would cost the name its quotes. */
+    struct eval_ctx ctx = {.arena = scratch};
     struct datum in = datum_bytes(slice_str(name)), out;
     if (status_consume(fn->scalar(&ctx, &in, 1, &out))) {
-        return name; /* only a budget that is used up: the text is for display */
+        return name; /* It exceeds the budget of an arena, so it is no identifier. */
     }
     return arena_strndup(a, out.p, out.len);
 }

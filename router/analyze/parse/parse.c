@@ -13,6 +13,7 @@
 #include "analyze/schema_changes.h"
 #include "token.h"
 
+#include "base/scoped.h"
 #include "base/stack.h"
 #include "base/turn.h"
 
@@ -189,7 +190,9 @@ static bool parse_own(struct parsed *p)
     struct arena *a = p->arena;
     const struct slice *t = NULL;
     char *text = (char *)(uintptr_t)p->sql.data;
-    if (p->sql.len > OWN_BYTES_MAX || status_consume(parse_tokens(a, text, &t)) || t == NULL) {
+    SCOPED_ARENA(scratch);
+    arena_set_account(scratch, NULL); /* A refusal would pass for a syntax error. */
+    if (p->sql.len > OWN_BYTES_MAX || status_consume(parse_tokens(scratch, text, &t)) || t == NULL) {
         return false;
     }
     bool is_verb = token_is_word(t, "create") || token_is_word(t, "alter") ||

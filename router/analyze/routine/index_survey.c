@@ -111,11 +111,12 @@ static const char *token_name(struct arena *a, struct slice token)
 }
 
 /* An empty word stands before the first and after the last. A body that cannot be scanned cannot run
- * either, so it has no words. */
+ * either, so it has no words. `a` is a scratch arena. */
 static const char **words_of(struct arena *a, const char *text, int *out_count)
 {
     const struct slice *tokens = NULL;
     int n = 0;
+    arena_set_account(a, NULL); /* A refusal would pass for a body without words. */
     if (!status_consume(parse_tokens(a, text, &tokens))) {
         while (tokens[n].len > 0) {
             n++;
