@@ -866,7 +866,14 @@ struct status *restore_plan(struct fiber *f, struct job_run *run, const struct r
     struct planning p;
     ASSERT(!wish->is_dry);
     TRY(plan_objects(&d, wish, &p));
-    return store(&p, run);
+    struct status *st = store(&p, run);
+    if (status_is(st, STATUS_CONFLICT)) { /* A cancel changes the job's record too, and must not invite a retry. */
+        struct status *cause = meta_refresh(f, run->router->meta);
+        cause = cause != NULL ? cause : job_own(&d, run);
+        keep_first(&cause, st);
+        return cause;
+    }
+    return st;
 }
 
 struct status *restore_plan_trial(struct fiber *f, struct job_run *run, const struct chain *chain)

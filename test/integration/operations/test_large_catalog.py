@@ -10,6 +10,7 @@ much longer, this shows that no operation keeps the uncompressed definitions.
 import argparse
 import concurrent.futures
 import contextlib
+import itertools
 import os
 import pathlib
 import random
@@ -186,6 +187,24 @@ def indexes(source, args):
             expect("WARNING" not in "".join(conn.notices), f"{case}: {conn.notices}")
 
 
+def no_memory(source, args):
+    """Wherever memory is refused while VERIFY plans a restore and computes an index, it fails and does not go on without."""
+    url = f"'file://{args.dir}/starved'"
+    query(source.connect(), "CREATE DATABASE starved")
+    with contextlib.closing(source.connect("starved")) as conn:
+        query(conn, "CREATE TABLE other (x int); CREATE TABLE t (id int); INSERT INTO t VALUES (1);"
+                    "CREATE FUNCTION f(int) RETURNS int IMMUTABLE LANGUAGE plpgsql AS 'DECLARE r other; BEGIN RETURN $1; END'")
+        query(conn, "CREATE INDEX ON t (f(id))")
+        query(conn, f"BACKUP DATABASE starved TO {url}")
+        for point in itertools.count(2):  # The first is in PostgreSQL's parser, which is not needed for this statement.
+            forced = one(conn, "SHOW sherd.forced_interrupts")
+            query(conn, f"SET sherd.force_interrupt_at = {point}; SET sherd.force_interrupt = memory")
+            with contextlib.suppress(psycopg2.errors.OutOfMemory):
+                query(conn, f"VERIFY ARCHIVE {url}")
+                break
+        expect(point > 20 and one(conn, "SHOW sherd.forced_interrupts") == forced, f"the refusal at point {point} was ignored")
+
+
 def expect_nothing_restored(target):
     await_jobs(target.connect())
     expect(one(target.connect(), "SELECT count(*) FROM pg_database WHERE datname = 'd1'") == 0, "the database is left")
@@ -253,11 +272,12 @@ def expect_reserving(server, statement, reserves=True):
 def peak(source, args):
     """The reservation covers the metadata leader's peak, even if definitions are long and do not compress. It needs --long."""
     url = f"'file://{args.dir}/noise'"
-    rng = random.Random(1)
+    rng, letters = random.Random(1), bytes(ord("a") + n % 26 for n in range(256))
     query(source.connect(), "CREATE DATABASE noise")
     with contextlib.closing(source.connect("noise")) as conn:
-        for n in range(250):
-            query(conn, f"CREATE TABLE t{n} (note text DEFAULT '{rng.randbytes(100000).hex()}')")
+        for batch in range(25):
+            texts = [rng.randbytes(200000).translate(letters).decode() for _ in range(10)]
+            query(conn, "".join(f"CREATE TABLE t{batch}_{n} (note text DEFAULT '{text}');" for n, text in enumerate(texts)))
     query(source.connect(), f"BACKUP DATABASE noise TO {url}")
     with PatientServer(values=args.values) as target:
         target.start()
@@ -466,7 +486,7 @@ def full(_, args):
 
 CASES = {"restore": restore, "standby": standby, "branch": branch, "failover": failover, "cancel": cancel, "trial": trial,
          "refusal": refusal, "small_node": small_node, "reservation": reservation, "full": full, "tried": measured_trial,
-         "indexes": indexes, "beside": restore_beside_statements, "peak": peak, "create": lambda *_: None}
+         "indexes": indexes, "beside": restore_beside_statements, "peak": peak, "no_memory": no_memory, "create": lambda *_: None}
 
 
 def run(args):
@@ -502,7 +522,7 @@ def main():
     parser.add_argument("--functions", action="store_true", help="each table has an index on a user's function")
     parser.add_argument("--full-mb", type=int, default=320, help="node.memory_mb in the case full")
     args = parser.parse_args()
-    args.cases = args.cases or ["restore", "standby", *([] if args.long else ["indexes"])]
+    args.cases = args.cases or ["restore", "standby", *([] if args.long else ["indexes", "no_memory"])]
     if args.long:  # Freed memory would stay resident for seconds, and hide what the next step takes.
         os.environ.setdefault("MALLOC_CONF", "dirty_decay_ms:100")
     if args.scaling:
