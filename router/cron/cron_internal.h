@@ -18,6 +18,7 @@ struct cron_run {
     bool is_cancelled;
     bool has_begun; /* If it ends before this is set, it is due again soon. */
     bool is_logged; /* cron.job_run_details has the result of the job */
+    bool lacks_end; /* The start of the job was logged, but its end could not be. */
 };
 
 /* Adds to the change what makes the records of that kind equal to `wanted`, which is sorted by id and
@@ -35,7 +36,7 @@ void run_set_error(struct cron_run *run, const char *text);
 /* CONFLICT: it has to be called again. */
 struct status *jobs_synchronize(struct fiber *f, struct router *r) STATUS_MUST_CHECK;
 struct status *jobs_run(struct fiber *f, struct cron_run *run) STATUS_MUST_CHECK;
-/* For a run whose router has died. */
+/* For a run whose router has died, or could not log its end. */
 struct status *jobs_abandon(struct fiber *f, struct cron_run *run,
                             const char *why) STATUS_MUST_CHECK;
 

@@ -448,6 +448,7 @@ static struct status *run_logged(struct fiber *f, struct cron_run *run, struct i
     if (is_logged && unlogged == NULL) {
         unlogged = log_end(f, run, own, job, st, tag);
         run->is_logged = unlogged == NULL;
+        run->lacks_end = unlogged != NULL;
     }
     if (unlogged != NULL) {
         status_free(st);

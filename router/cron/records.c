@@ -271,6 +271,9 @@ static struct status *claim(struct fiber *f, struct active_job *job)
         x->ended_ms = 0;
         x->rows_deleted = x->rows_failed = 0;
         x->error = arena_strdup(job->arena, "");
+    } else if (x->kind == KIND(JOB) && x->incarnation == r->incarnation) { /* See keeps_claim(). */
+        x->error = arena_strdup(
+            job->arena, "writes were refused during the run, which may or may not have committed");
     }
     x->incarnation = r->incarnation;
     return NULL;
@@ -332,6 +335,7 @@ static struct status *abandon(struct fiber *f, struct cron_run *run)
         run->record->node_id);
     run->has_begun = true;
     if (run->record->kind == KIND(JOB)) {
+        why = run->record->error[0] != '\0' ? run->record->error : why;
         TRY(jobs_abandon(f, run, why));
     }
     return status_new(UNKNOWN_OUTCOME, "%s", why);
@@ -357,6 +361,14 @@ static void finish(struct fiber *f, struct cron_run *run, struct status *st, boo
     }
 }
 
+/* Whether a failed run may have left its row as 'running'. Its claim then stays, so the registry
+ * adopts it as an orphan once the site takes writes, and abandon() ends the row. */
+static bool keeps_claim(const struct cron_run *run)
+{
+    return run->record->kind == KIND(JOB) && run->has_begun && !run->is_logged &&
+           (run->lacks_end || !site_is_writable(run->router));
+}
+
 static struct status *perform(struct fiber *f, struct active_job *job)
 {
     SCOPED_ARENA(a);
@@ -366,7 +378,13 @@ static struct status *perform(struct fiber *f, struct active_job *job)
                         : run.record->kind == KIND(JOB) ? jobs_run(f, &run)
                                                         : ttl_run(f, &run);
     run.has_begun |= job->is_interrupted;
-    finish(f, &run, st, job->result != 0);
+    if (st != NULL && keeps_claim(&run)) {
+        LOGW("schedule", "the end of job %" PRIu64 " cannot be recorded yet: %s", run.record->id,
+             st->sqlstate);
+        status_free(st);
+    } else {
+        finish(f, &run, st, job->result != 0);
+    }
     job->state = NULL;
     return NULL;
 }
@@ -408,13 +426,13 @@ static bool admits_ttl(struct router *r, const struct job_info *job)
 
 static void decode(struct router *r, struct arena *a, const void *stored, struct job_info *out)
 {
-    (void)r;
     (void)a;
     const record *x = stored;
+    bool is_running = x->incarnation != 0 && site_is_writable(r);
     out->incarnation = x->incarnation;
     out->node_id = x->node_id;
     out->due_ms = x->due_ms;
-    out->state = x->incarnation != 0 ? "running" : x->due_ms == 0 ? "paused" : "waiting";
+    out->state = is_running ? "running" : x->due_ms == 0 ? "paused" : "waiting";
     out->statement = x->pattern;
     out->error = x->error;
     out->started_ms = x->started_ms;

@@ -313,6 +313,18 @@ def scheduled_jobs(stack):
     same(a.sql("SELECT array_agg(at) FROM runs GROUP BY date_trunc('minute', at) HAVING count(*) > 1"), [])
 
 
+def run_in_abandoned_switchover(stack):
+    """The demoted site cannot log the end of the run."""
+    a, b = pair(stack, "CREATE EXTENSION pg_cron")
+    a.sql("SELECT cron.schedule('slow', '1 seconds', 'SELECT pg_sleep(1000)')")
+    runs = "SELECT status FROM cron.job_run_details ORDER BY runid"
+    await_that(lambda: a.sql(runs), "the job runs", PATIENCE_S)
+    crash_in_switchover(a, b, "STANDBY_DEMOTED")
+    a.standby("promote", "--accept-loss")
+    await_that(lambda: len(a.sql(runs)) > 1, "the job runs again", PATIENCE_S)
+    same(a.sql(runs)[0], ("failed",))
+
+
 def failing_link(stack):
     """The link fails before the answer to the demotion has arrived, and the primary is lost during the next try."""
     a, b = pair(stack, "CREATE TABLE t (f float8); ALTER DATABASE sherd SET extra_float_digits = 0")
@@ -646,7 +658,7 @@ def main():
     slow = [interruptions, failing_link, unfinished_work, neighbours, silent_primary, late_standby, idle_source, scheduled_jobs,
             unfinished_copy, cancelled, ended_pair, unfinished_move, unfinished_backup, earlier_moments, forgotten_demotion,
             hold_in_outage, fast_clock, slow_clock, long_demotion, default_role, resumed_primary, snapshot_before_start,
-            playbook, endurance]
+            run_in_abandoned_switchover, playbook, endurance]
     return run_chosen(quick, slow, args)
 
 
