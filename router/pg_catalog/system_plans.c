@@ -208,8 +208,8 @@ static const Sherd__V1__PlanUsage *last_run(struct cluster_plans all,
     return last;
 }
 
-/* The table that the statement has read since `since_us` by a name that the pin's table has lost;
- * or NULL. One in another schema has pins of its own, and may have been renamed since. */
+/* The table that the statement has read since `since_us` instead of the pin's table, or NULL.
+ * One in another schema does not count if it has its own pin, or has been renamed since. */
 static const Sherd__V1__TableDesc *replacement(const struct catalog *c, struct cluster_plans all,
                                                const Sherd__V1__CommentDesc *d, int64_t since_us)
 {
@@ -220,8 +220,9 @@ static const Sherd__V1__TableDesc *replacement(const struct catalog *c, struct c
             const Sherd__V1__PlanUsage *p = all.v[i].v[k];
             if (p->statement == d->pin->statement && p->last_us > since_us) {
                 const Sherd__V1__TableDesc *t = catalog_table_by_id(c, p->table);
-                if (t != NULL && strcmp(t->name, own->name) != 0 &&
-                    (t->schema_id == own->schema_id || !is_named)) {
+                if (t != NULL && (strcmp(t->name, own->name) == 0
+                                      ? pin_find(c, t->id, p->statement) == NULL
+                                      : t->schema_id == own->schema_id || !is_named)) {
                     return t;
                 }
             }
@@ -241,7 +242,11 @@ static void put_pin(struct row_maker *m, const Sherd__V1__CommentDesc *d, struct
                     identity_is(s, role_of_owner(m->c, t->owner), MEMBER_INHERITS);
     const char *missing = pin_missing_index(m->c, m->db, pin->indexes, pin->n_indexes);
     const char *problem = NULL;
-    if (other != NULL) {
+    if (other != NULL && strcmp(other->name, t->name) == 0) {
+        problem =
+            arena_printf(m->a, "the statement last read \"%s\" in schema \"%s\", which has no pin",
+                         other->name, schema_name(m->c, other->schema_id));
+    } else if (other != NULL) {
         problem = arena_printf(m->a, "the statement now reads \"%s\" instead of \"%s\"",
                                other->name, t->name);
     } else if (missing != NULL) {

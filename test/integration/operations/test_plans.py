@@ -402,7 +402,9 @@ def the_view_of_pins_is_true(c):
         query(db, change)
         pin_first_plan(db, "FROM moved")
         expect(one(db, state, ["moved"]) is None, change)
-    query(db, "CREATE TABLE new.moved (LIKE moved); SELECT note FROM moved WHERE customer = 5; ALTER TABLE new.moved RENAME TO aside")
+    query(db, "CREATE TABLE new.moved (LIKE moved); SELECT note FROM moved WHERE customer = 5")
+    expect_text(one(db, state + " AND NOT is_followed", ["moved"]), '"moved" in schema "new"')
+    query(db, "ALTER TABLE new.moved RENAME TO aside")
     expect(one(db, state, ["moved"]) is None, "a table of another schema counts as a replacement")
 
     query(db, "RESET search_path; CREATE TABLE points (id int PRIMARY KEY, v vector(2)); "
