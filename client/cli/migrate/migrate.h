@@ -469,6 +469,8 @@ struct status *way_back_check_history(struct migration *m) STATUS_MUST_CHECK;
 struct status *way_back_check_owner(struct migration *m) STATUS_MUST_CHECK;
 /* Fails if the owner of the source's subscription, or without one this role, lacks a right. */
 struct status *way_back_check_rights(struct migration *m) STATUS_MUST_CHECK;
+/* Fails if the owner of the source's subscription could not run `back`. */
+struct status *way_back_check_switch_rights(struct migration *m) STATUS_MUST_CHECK;
 
 /* ---- fence.c ---- */
 

@@ -462,6 +462,7 @@ static struct status *print_stream_out(struct migration *m)
         TRY(way_back_check_rights(m));
         TRY(stream_check_way_back(m));
         TRY(way_back_check_history(m));
+        TRY(way_back_check_switch_rights(m));
         TRY(properties_check(m, false));
         TRY(properties_check_large_objects(m));
         TRY(say_as_warning(way_back_check_owner(m))); /* A weaker role may watch the migration. */

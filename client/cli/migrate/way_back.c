@@ -355,3 +355,47 @@ struct status *way_back_check_rights(struct migration *m)
                        "off, let a superuser run ALTER SUBSCRIPTION %s OWNER TO that role.",
                        m->name);
 }
+
+/* The statements that give the role o what `back` needs on the source, beyond the stream's rights.
+ * %d says whether it must reset the database's read-only default. */
+#define MISSING_SWITCH_RIGHTS                                                                      \
+    "SELECT format('ALTER ROLE %%I REPLICATION', o.rolname)"                                       \
+    " WHERE NOT (o.rolsuper OR o.rolreplication)"                                                  \
+    " AND NOT EXISTS (SELECT FROM pg_roles g WHERE g.rolname = 'rds_replication'"                  \
+    " AND pg_has_role(o.oid, g.oid, 'MEMBER'))"                                                    \
+    " UNION SELECT format('GRANT CREATE ON DATABASE %%I TO %%I', current_database(), o.rolname)"   \
+    " WHERE NOT has_database_privilege(o.oid, current_database(), 'CREATE')"                       \
+    " UNION SELECT format('ALTER DATABASE %%I OWNER TO %%I', datname, o.rolname) FROM pg_database" \
+    " WHERE datname = current_database() AND '%d' AND NOT pg_has_role(o.oid, datdba, 'USAGE')"     \
+    " UNION SELECT format('ALTER FUNCTION %%s OWNER TO %%I', p.oid::regprocedure, o.rolname)"      \
+    " FROM pg_proc p WHERE pronamespace = to_regnamespace('sherd_migrate')"                        \
+    " AND proname = 'refuse_write' AND NOT pg_has_role(o.oid, proowner, 'USAGE')"                  \
+    " UNION SELECT CASE WHEN NOT pg_has_role(o.oid, relowner, 'USAGE')"                            \
+    " THEN format('ALTER MATERIALIZED VIEW %%s OWNER TO %%I', name, o.rolname)"                    \
+    " WHEN NOT has_schema_privilege(o.oid, relnamespace, 'USAGE')"                                 \
+    " THEN format('GRANT USAGE ON SCHEMA %%s TO %%I', relnamespace::regnamespace, o.rolname) END"  \
+    " FROM " RELATIONS " WHERE relkind = 'm'"                                                      \
+    " UNION SELECT format('GRANT SELECT ON %%s TO %%s', t.oid::regclass, r.relowner::regrole)"     \
+    " FROM " RELATIONS " JOIN pg_rewrite w ON ev_class = r.oid JOIN pg_depend"                     \
+    " ON classid = w.tableoid AND objid = w.oid AND refobjsubid > 0"                               \
+    " JOIN pg_class t ON refclassid = t.tableoid AND refobjid = t.oid AND t.relkind <> 'c'"        \
+    " WHERE r.relkind = 'm' AND r.relispopulated"                                                  \
+    " AND NOT has_column_privilege(r.relowner, t.oid, refobjsubid::int2, 'SELECT')"
+
+struct status *way_back_check_switch_rights(struct migration *m)
+{
+    const char *missing;
+    TRY(sql_text(&m->source, &missing,
+                 "SELECT (SELECT string_agg(sql, '; ' ORDER BY sql) FROM (" MISSING_SWITCH_RIGHTS
+                 ") x (sql)) FROM pg_roles o JOIN pg_subscription ON o.oid = subowner"
+                 " WHERE subname = '%s' AND " IS_SUBSCRIPTION_HERE,
+                 m->sets_read_only, m->name));
+    if (missing == NULL) {
+        return NULL;
+    }
+    return status_hint(
+        status_new(INVALID, "the role that has cut over lacks rights that \"back\" needs"),
+        "Restore them on the source, in a session with default_transaction_read_only off. For "
+        "example: %s.",
+        missing);
+}

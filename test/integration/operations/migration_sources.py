@@ -160,6 +160,24 @@ def roles_take_turns(pg, cluster):
     m.run("abort")
 
 
+def rights_that_back_needs(pg, cluster):
+    m, admin = owned(pg, cluster, "stripped")
+    query(admin, """ALTER ROLE stripped SUPERUSER; CREATE ROLE viewer; GRANT SELECT ON t TO viewer;
+        CREATE MATERIALIZED VIEW v AS TABLE t; ALTER MATERIALIZED VIEW v OWNER TO viewer; GRANT viewer TO stripped""")
+    m.run("start")
+    m.run("cutover")
+    query(admin, "ALTER ROLE stripped NOSUPERUSER")
+    m.run("status")
+    query(admin, """ALTER ROLE stripped NOREPLICATION; ALTER DATABASE stripped OWNER TO sherd;
+        REVOKE viewer FROM stripped; REVOKE SELECT ON t FROM viewer""")
+    told = m.run("status", code=1)
+    expect_text(told, "ROLE stripped REPLICATION", "DATABASE stripped OWNER", "GRANT CREATE", "VIEW public.v OWNER", "public.t TO viewer")
+    query(admin, told.partition("For example: ")[2].splitlines()[0].rstrip("."))
+    m.run("status")
+    m.run("back")
+    m.run("abort")
+
+
 def reopened_with_fewer_rights(pg, cluster):
     m, admin = owned(pg, cluster, "weakened")
     query(admin, "REVOKE UPDATE ON t_a_seq FROM weakened")
@@ -206,4 +224,5 @@ def comparison_beside_an_open_transaction(pg, cluster):
 
 
 CASES = [event_triggers, settings_of_the_server, encoding_of_the_clients, quota_is_used_up, implicit_casts, roles_take_turns,
+         rights_that_back_needs,
          reopened_with_fewer_rights, reopened_beside_a_reader, comparison_beside_an_open_transaction]
