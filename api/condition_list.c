@@ -454,5 +454,10 @@ const struct condition conditions[CONDITION_COUNT] = {
         .remedy = "The node's error.log gives the reason. Correct the file, and send SIGHUP again. Until then, the old access "
                   "rules apply, and a restart may fail.",
         .page = "reference/monitoring.md#logs"},
+    [CONDITION_GEOS_CHANGED] = {
+        .name = "GeosChanged", .severity = SEVERITY(WARNING), .source = CONDITION_OF_NODE,
+        .counted = "nodes whose GEOS may disagree with stored rows",
+        .remedy = "Run sherd check --all on the primary site, correct the rows that it lists, and run it again.",
+        .page = "reference/sql/spatial.md#the-version-of-geos"},
 };
 /* clang-format on */

@@ -377,3 +377,8 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Nodes that have rejected a changed configuration: {{ $labels.instance }}. The node's error.log gives the reason. Correct the file, and send SIGHUP again. Until then, the old access rules apply, and a restart may fail. See docs/reference/monitoring.md#logs."
+      - alert: SherdGeosChanged
+        expr: max without (name) (sherd_condition{name="GeosChanged"}) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "Nodes whose GEOS may disagree with stored rows: {{ $labels.instance }}. Run sherd check --all on the primary site, correct the rows that it lists, and run it again. See docs/reference/sql/spatial.md#the-version-of-geos."

@@ -75,9 +75,9 @@ void check_end_table(struct checker *c);
  * error's message as its detail, and frees it. Any other error, such as a cancel, is returned. */
 struct status *check_report_error(struct checker *c, struct finding found,
                                   struct status *st) STATUS_MUST_CHECK;
-/* Tells the client that a constraint cannot be verified, because its result may change. */
+/* Tells the client that a constraint cannot be verified. Without a reason, it is not immutable. */
 void check_note_skipped(struct checker *c, const Sherd__V1__TableDesc *t, const char *what,
-                        const char *name);
+                        const char *name, const char *reason);
 
 /* These return text in the row arena. */
 const char *check_table_name(struct checker *c, const Sherd__V1__TableDesc *t);

@@ -304,12 +304,12 @@ void check_end_table(struct checker *c)
 }
 
 void check_note_skipped(struct checker *c, const Sherd__V1__TableDesc *t, const char *what,
-                        const char *name)
+                        const char *name, const char *reason)
 {
-    env_notice(
-        &c->x->env,
-        status_detail(status_sql(INVALID, "00000", "skipping %s \"%s\" of table %s", what, name,
-                                 check_table_name(c, t)),
-                      "Its result may depend on the time or on the session that wrote a row."),
-        "NOTICE");
+    struct status *note =
+        status_sql(INVALID, reason != NULL ? "01000" : "00000", "skipping %s \"%s\" of table %s",
+                   what, name, check_table_name(c, t));
+    const char *usual = "Its result may depend on the time or on the session that wrote a row";
+    env_notice(&c->x->env, status_detail(note, "%s.", reason != NULL ? reason : usual),
+               reason != NULL ? "WARNING" : "NOTICE");
 }

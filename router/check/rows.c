@@ -7,14 +7,26 @@
 #include "analyze/execute_right.h"
 #include "analyze/expr/domain.h"
 #include "analyze/routine/index_code.h"
+#include "analyze/routine/key_rules.h"
 #include "base/scoped.h"
+#include "catalog/acl.h"
+#include "catalog/names.h"
+#include "router/geos_change.h"
 #include "sql/numeric.h"
+#include "sql/spatial/index.h"
+
+struct row_rule {
+    const struct expr *e; /* NULL: it is skipped */
+    const char *what, *name;
+    bool is_sealed_here;
+};
 
 struct row_check {
     struct checker *c;
     struct table_write rules;
-    const char **check_names; /* by rules.check_exprs; NULL: that one is skipped */
-    bool *skips_generated;    /* by rules.generated */
+    struct row_rule *checks;    /* by rules.check_exprs */
+    struct row_rule *generated; /* by rules.generated */
+    bool is_incomplete;         /* A rule was skipped for a cause that the user can remove. */
     struct datum *row;
     struct slice key;
 };
@@ -36,12 +48,80 @@ static void note_ordinal(void *ctx, int ordinal)
     *(int *)ctx = ordinal;
 }
 
-/* A condition that is not immutable may have been true when the row was written. Evaluating it
- * could also run a function with side effects with the privileges of whoever runs the check. */
+struct spatial_search {
+    const struct row_check *r;
+    bool is_found;
+};
+
+static void note_spatial_call(struct expr **node, void *ctx)
+{
+    struct spatial_search *s = ctx;
+    const struct func_def *f = (*node)->func;
+    if (f != NULL) {
+        s->is_found |=
+            f->routine_id != 0
+                ? routine_uses_spatial_library(&s->r->c->x->env, s->r->rules.table, f->routine_id)
+                : func_uses_spatial_library(f);
+    }
+}
+
+/* Makes the expression's routines run as those of an index do, under the session's search path. */
+static void seal_calls(const struct row_check *r, struct expr **io)
+{
+    const struct plan_env *env = &r->c->x->env;
+    struct arena *a = r->c->table_arena;
+    Sherd__V1__IndexCode code = SHERD__V1__INDEX_CODE__INIT;
+    code.settings = ARENA_ARRAY(a, char *, env->search_path_count + 1);
+    for (int i = 0; i < env->search_path_count; i++) {
+        if (env->search_path[i] != env->temp_schema) {
+            code.settings[code.n_settings++] = arena_printf(
+                a, INDEX_CODE_SCHEMA "%s", schema_name(env->catalog, env->search_path[i]));
+        }
+    }
+    Sherd__V1__TableDesc holder = *r->rules.table;
+    holder.index_code = &code;
+    index_code_seal(env, a, &holder, io);
+}
+
+/* A condition that is not immutable may have been true when the row was written. So may one that calls
+ * a user's function, whatever that declares, and the function could have side effects. It is worth
+ * running sealed if it depends on the version of GEOS. Only the table's owner may choose its search path. */
+static struct row_rule choose_rule(struct row_check *r, const struct expr *e, const char *what,
+                                   const char *name)
+{
+    struct row_rule rule = {.what = what, .name = name};
+    const struct plan_env *env = &r->c->x->env;
+    const Sherd__V1__TableDesc *t = r->rules.table;
+    if (!expr_calls_unsealed(e)) {
+        rule.e = check_is_immutable(e) ? e : NULL;
+        if (rule.e == NULL) {
+            check_note_skipped(r->c, t, what, name, NULL);
+        }
+        return rule;
+    }
+    struct expr *root = (struct expr *)(uintptr_t)e;
+    struct spatial_search spatial = {.r = r};
+    if (r->c->out != NULL && check_is_immutable(e)) {
+        expr_walk(&root, note_spatial_call, &spatial);
+    }
+    if (!spatial.is_found) {
+        check_note_skipped(r->c, t, what, name, "It calls a function that is not inlined");
+    } else if (status_consume(
+                   acl_need_owner(actor_in(env, env->role), acl_of_table(env->catalog, t)))) {
+        check_note_skipped(r->c, t, what, name, "Only the table's owner can check it");
+        r->is_incomplete = true;
+    } else {
+        seal_calls(r, &root);
+        rule.e = root;
+        rule.is_sealed_here = true;
+    }
+    return rule;
+}
+
 static void choose_checks(struct row_check *r)
 {
     const Sherd__V1__TableDesc *t = r->rules.table;
-    r->check_names = ARENA_ARRAY(r->c->table_arena, const char *, r->rules.nchecks + 1);
+    r->checks = ARENA_ARRAY(r->c->table_arena, struct row_rule, r->rules.nchecks + 1);
     for (int i = 0; i < r->rules.nchecks; i++) {
         const Sherd__V1__ConstraintDesc *constraint = r->rules.checks[i];
         int ordinal = 0;
@@ -55,31 +135,42 @@ static void choose_checks(struct row_check *r)
                 : domain_has_unvalidated_check(r->c->x->env.catalog, column->domain)) {
             continue;
         }
-        if (check_is_immutable(r->rules.check_exprs[i]) &&
-            !expr_calls_unsealed(r->rules.check_exprs[i])) {
-            r->check_names[i] = name;
-        } else {
-            check_note_skipped(r->c, t, constraint != NULL ? "constraint" : "the domain of column",
-                               name);
-        }
+        r->checks[i] =
+            choose_rule(r, r->rules.check_exprs[i],
+                        constraint != NULL ? "constraint" : "the domain of column", name);
     }
 }
 
-/* The same holds for a user's function, whatever it declares. */
 static void choose_generated(struct row_check *r)
 {
-    r->skips_generated = ARENA_ARRAY(r->c->table_arena, bool, r->rules.ngenerated + 1);
+    r->generated = ARENA_ARRAY(r->c->table_arena, struct row_rule, r->rules.ngenerated + 1);
     for (int i = 0; i < r->rules.ngenerated - r->rules.nvirtual; i++) {
-        const struct set_item *rule = &r->rules.generated[i];
-        r->skips_generated[i] = expr_calls_unsealed(rule->value) || expr_is_stable(rule->value);
-        if (r->skips_generated[i]) {
-            check_note_skipped(r->c, r->rules.table, "generated column",
-                               r->rules.table->columns[rule->ordinal]->name);
-        }
+        const struct set_item *item = &r->rules.generated[i];
+        r->generated[i] = choose_rule(r, item->value, "generated column",
+                                      r->rules.table->columns[item->ordinal]->name);
     }
 }
 
 /* ---- one row ---- */
+
+/* A function that was not written to run sealed may read a table (42P17), or miss a name or a privilege.
+ * That says nothing about the row. */
+static struct status *report_failure(struct row_check *r, struct row_rule *rule,
+                                     struct finding found, struct status *st)
+{
+    if (!rule->is_sealed_here || strncmp(st->sqlstate, "42", 2) != 0) {
+        return check_report_error(r->c, found, st);
+    }
+    bool is_mutable = strcmp(st->sqlstate, "42P17") == 0;
+    check_note_skipped(r->c, r->rules.table, rule->what, rule->name,
+                       is_mutable
+                           ? "Its function depends on more than its arguments"
+                           : arena_printf(r->c->row_arena, "Its function fails: %s", st->message));
+    r->is_incomplete |= !is_mutable;
+    rule->e = NULL;
+    status_free(st);
+    return NULL;
+}
 
 static struct status *verify_key(struct row_check *r)
 {
@@ -121,17 +212,17 @@ static bool is_same_value(const struct row_column *column, const struct datum *x
     return slice_eq(buf_slice(&a), buf_slice(&b));
 }
 
-static struct status *verify_generated(struct row_check *r, const struct set_item *rule)
+static struct status *verify_generated(struct row_check *r, struct row_rule *rule, int ordinal)
 {
-    const Sherd__V1__ColumnDesc *column = r->rules.table->columns[rule->ordinal];
-    const struct datum *stored = &r->row[rule->ordinal];
+    const Sherd__V1__ColumnDesc *column = r->rules.table->columns[ordinal];
+    const struct datum *stored = &r->row[ordinal];
     struct finding found = about_row(r, PROBLEM_GENERATED, column->name, NULL);
     struct datum computed;
-    struct status *st = check_eval(r->c, r->rules.table, rule->value, r->row, &computed);
+    struct status *st = check_eval(r->c, r->rules.table, rule->e, r->row, &computed);
     if (st != NULL) {
-        return check_report_error(r->c, found, st);
+        return report_failure(r, rule, found, st);
     }
-    if (is_same_value(&r->rules.row_columns[rule->ordinal], stored, &computed)) {
+    if (is_same_value(&r->rules.row_columns[ordinal], stored, &computed)) {
         return NULL;
     }
     found.detail = arena_printf(r->c->row_arena, "The row has %s, but the expression gives %s.",
@@ -141,13 +232,13 @@ static struct status *verify_generated(struct row_check *r, const struct set_ite
 }
 
 /* A null satisfies a check constraint, but not a partition's bound. */
-static struct status *verify_condition(struct row_check *r, const struct expr *condition,
+static struct status *verify_condition(struct row_check *r, struct row_rule *rule,
                                        struct finding found)
 {
     struct datum holds;
-    struct status *st = check_eval(r->c, r->rules.table, condition, r->row, &holds);
+    struct status *st = check_eval(r->c, r->rules.table, rule->e, r->row, &holds);
     if (st != NULL) {
-        return check_report_error(r->c, found, st);
+        return report_failure(r, rule, found, st);
     }
     bool is_met = holds.is_null ? found.problem == PROBLEM_CHECK : holds.i != 0;
     return is_met ? NULL : check_report(r->c, found);
@@ -159,21 +250,31 @@ static struct status *verify_row(struct row_check *r)
     TRY(verify_key(r));
     TRY(verify_not_null(r));
     for (int i = 0; i < rules->ngenerated - rules->nvirtual; i++) {
-        TRY(r->skips_generated[i] ? NULL : verify_generated(r, &rules->generated[i]));
+        if (r->generated[i].e != NULL) {
+            TRY(verify_generated(r, &r->generated[i], rules->generated[i].ordinal));
+        }
     }
     for (int i = 0; i < rules->nchecks; i++) {
-        if (r->check_names[i] != NULL) {
-            TRY(verify_condition(r, rules->check_exprs[i],
-                                 about_row(r, PROBLEM_CHECK, r->check_names[i],
+        if (r->checks[i].e != NULL) {
+            TRY(verify_condition(r, &r->checks[i],
+                                 about_row(r, PROBLEM_CHECK, r->checks[i].name,
                                            "The row does not satisfy the constraint.")));
         }
     }
     if (rules->bound != NULL) {
-        TRY(verify_condition(r, rules->bound,
+        TRY(verify_condition(r, &(struct row_rule){.e = rules->bound},
                              about_row(r, PROBLEM_PARTITION, NULL,
                                        "The row lies outside the bounds of the partition.")));
     }
     return NULL;
+}
+
+/* Whether the committed rows are known to be right. */
+static bool has_passed(const struct row_check *r)
+{
+    const struct checker *c = r->c;
+    return c->out != NULL && c->tallies == NULL && !r->is_incomplete &&
+           !txn_has_writes(c->x->txn) && txn_as_of(c->x->txn) == 0;
 }
 
 struct status *check_table_rows(struct checker *c, const Sherd__V1__TableDesc *t)
@@ -202,7 +303,8 @@ struct status *check_table_rows(struct checker *c, const Sherd__V1__TableDesc *t
         arena_reset(c->row_arena);
         TRY(check_reader_next(c, &rows));
         if (rows.is_at_end) {
-            return index_checks_finish(indexes);
+            TRY(index_checks_finish(indexes));
+            return has_passed(&r) ? geos_change_note_checked(c->f, env.router, t->id) : NULL;
         }
         r.row = rows.row;
         r.key = rows.key;

@@ -30,7 +30,7 @@ OUTSIDE = {
     "include/router/refusal.h": "frontend", "include/router/login_trial.h": "frontend", "include/router/migration.h": "catalog",
     "include/router/grpc_serving.h": "frontend", "include/router/suspects.h": "jobs",
     "include/router/answer.h": "session", "include/router/tokens.h": "login",
-    "include/router/forward.h": "session", "include/router/crossings.h": "txn",
+    "include/router/forward.h": "session", "include/router/crossings.h": "txn", "include/router/geos_change.h": "check",
     "include/router/long_running.h": "session", "router.c": "top", "router_hooks.c": "top", "router_hooks.h": "top",
 }
 # Only the files of their own folder, and the router's unit tests, may include these, directly or through other headers.

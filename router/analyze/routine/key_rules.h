@@ -12,5 +12,8 @@ void key_warn_of_old_routines(const struct plan_env *env, const Sherd__V1__Table
 /* Whether a routine that t calls can reach GEOS or PROJ, under any search path. */
 bool routine_uses_spatial_library(const struct plan_env *env, const Sherd__V1__TableDesc *t,
                                   uint32_t routine_id);
+/* Likewise for a stored expression of t, with the routines that it calls. */
+bool text_uses_spatial_library(const struct plan_env *env, const Sherd__V1__TableDesc *t,
+                               const char *sql);
 
 #endif

@@ -155,9 +155,16 @@ def stored_results_of_geos():
             CREATE TABLE part PARTITION OF t FOR VALUES IN (0); INSERT INTO t {row};
             CREATE TABLE u (g geometry); CREATE INDEX ON u (f(g)); INSERT INTO u {row}""")
         run(conn, f"BACKUP DATABASE sherd TO '{url}'")
+        run(conn, f"""CREATE FUNCTION opaque(g geometry) RETURNS int IMMUTABLE SECURITY DEFINER LANGUAGE sql AS 'SELECT {points}';
+            CREATE FUNCTION reads(g geometry) RETURNS int IMMUTABLE LANGUAGE sql AS 'SELECT {points} FROM u';
+            CREATE TABLE v (g geometry CONSTRAINT low CHECK (opaque(g) = 0) CONSTRAINT holds CHECK (opaque(g) < 9)
+                            CONSTRAINT reading CHECK (reads(g) = 0), n int GENERATED ALWAYS AS (opaque(g)) STORED); INSERT INTO v {row}""")
         s.stop()
         s.values["sql.geos_version"] = "3.13.1"
         conn = s.start().connect()
+        found = run(conn, "SELECT object_name, detail FROM sherd_check('v') ORDER BY 1")
+        expect([name for name, _ in found] == ["low", "n"], (found, conn.notices))
+        expect('WARNING:  skipping constraint "reading"' in "".join(conn.notices), conn.notices)
         search = "SET enable_seqscan = off; SELECT count(*) FROM u WHERE f(g) = 4"
         expect(run(conn, search) == [(1,)] and sqlstate(conn, f"INSERT INTO u {row}") == "55000", "the old index is not trusted")
         run(conn, "REINDEX TABLE u")

@@ -599,6 +599,28 @@ def slewed_clock(stack):
     expect(first.metric("sherd_clock_lags_total") == 0, "the node with the right clock is blamed too")
 
 
+@causes("GeosChanged", long=True)
+def changed_geos(stack):
+    """The older GEOS merges a polygon into an empty collection, and the newer one into a line."""
+    s, db, w = single(stack, {"sql.geos_version": "3.11.1"})
+    query(db, """CREATE EXTENSION postgis; CREATE DOMAIN shape AS geometry CONSTRAINT sound CHECK (ST_IsValid(VALUE));
+        CREATE TABLE t (g geometry, n int GENERATED ALWAYS AS (ST_NPoints(ST_LineMerge(g))) STORED);
+        INSERT INTO t VALUES ('POLYGON((0 0,1 0,1 1,0 0))');
+        CREATE TABLE u (g shape) PARTITION BY LIST (ST_IsSimple(g)); CREATE TABLE part PARTITION OF u DEFAULT""")
+    s.stop()
+    s.values["sql.geos_version"] = "3.13.1"
+    db, w = s.start(PATIENCE_S).connect(), Watch(s)
+    w.sees("GeosChanged", 'column "n" in sherd.public.t', 'constraint "sound"', 'the partition key of "u" in sherd.public.part')
+    expect_text(pathlib.Path(s.dir, "log", "error.log").read_text(), "GEOS has changed")
+    query(db, "BEGIN; UPDATE t SET n = DEFAULT; SELECT * FROM sherd_check('t'); ROLLBACK")
+    expect(query(db, "SELECT object_name FROM sherd_check()") == [("n",)], "the column is outdated")
+    poll(lambda: [x["message"].partition("match ")[2] for x in w.console("GeosChanged")] == ['column "n" in sherd.public.t'],
+         "only the table with a wrong row is left")
+    query(db, "UPDATE t SET n = DEFAULT")
+    expect(not query(db, "SELECT * FROM sherd_check()"), "the column is right")
+    w.sees_no("GeosChanged")
+
+
 @causes("AuditTableMissing")
 def misspelt_audit_table(stack):
     s, db, w = single(stack, {"audit.tables": "[pay, hr.pay, public.pay, wags]"})
