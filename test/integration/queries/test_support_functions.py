@@ -29,6 +29,9 @@ VALUES = {**SAMPLES, "char": ["a", "Z"], "cstring": ["a"],
           "int8range": ["[1,2]"], "daterange": ["[2024-01-01,2024-01-02]"]}
 STANDS_FOR = {"anyarray": ["int4[]", "text[]"], "record": ["pair"], "anyenum": ["mood"], "anyrange": ["int4range", "numrange"],
               "anymultirange": ["int4multirange"], "any": ["text"]}
+# These input functions take a type as their second argument. For an array, it is the element type.
+INPUT_TYPES = {"array_in": STANDS_FOR["anyarray"], "record_in": ["pair"], "domain_in": ["code", "amount"], "enum_in": ["mood"],
+               "range_in": STANDS_FOR["anyrange"], "multirange_in": STANDS_FOR["anymultirange"]}
 TYPMODS = {"interval": [-1, 2147418114, 470351871], "numeric": [-1, 524294], "bpchar": [-1, 6], "varchar": [-1, 6]}
 # Their results contain oids that each server chooses.
 OWN_OIDS = re.compile("hashenum|reg(oper|operator|config|dictionary|role)send")
@@ -39,6 +42,9 @@ def constants(name):
 
 
 def calls(name, arguments, result):
+    if name in INPUT_TYPES:  # PostgreSQL cannot display the result of domain_in(), whose type is "any".
+        rest = ", -1" * (len(arguments) - 2) + (") IS NULL" if name == "domain_in" else ")")
+        return [f"SELECT {name}('{v}', '{t.removesuffix('[]')}'::regtype{rest}" for t in INPUT_TYPES[name] for v in [*VALUES[t], "invalid"]]
     if arguments[0] == "cstring":
         choices = [[f"'{v}'" for v in VALUES[result]], [0], TYPMODS.get(result, [-1, 1])][:len(arguments)]
     elif name.endswith("typmodout"):
