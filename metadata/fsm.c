@@ -683,6 +683,9 @@ static void fsm_apply(struct group_fsm *base, const struct group_entry *entries,
              * Going on without it would make this replica another database than its peers. */
             fatal("metadata group, entry %" PRIu64 ": %s", entries[i].index, st->message);
         }
+        if (fsm->on_entry != NULL) {
+            fsm->on_entry(fsm, entries[i].index);
+        }
     }
 }
 

@@ -93,6 +93,8 @@ struct meta_fsm {
         uint64_t from, until; /* They are complete between these timestamps. */
         size_t bytes;
     } kept_rights;
+
+    void (*on_entry)(struct meta_fsm *fsm, uint64_t index); /* after each entry is applied to memory */
 };
 
 void meta_fsm_init(struct meta_fsm *fsm, struct store *state);

@@ -32,6 +32,7 @@
 #include "base/scoped.h"
 #include "base/turn.h"
 #include "keys.h"
+#include "members/checksum.h"
 #include "members/detector.h"
 #include "scheduler/load.h"
 #include "gc_limit.h"
@@ -514,6 +515,7 @@ static void on_applied(struct meta_fsm *fsm)
 static void on_reloaded(struct meta_fsm *fsm)
 {
     metric_add(reloads_metric, 1);
+    meta_checksum_forget(from_fsm(fsm));
     quiet_wake_all(from_fsm(fsm));
     on_applied(fsm);
 }
@@ -561,6 +563,7 @@ static const struct {
     {RPC_META_STANDBY, meta_handle_standby, false},
     {RPC_META_ADVISORY, meta_handle_advisory, false},
     {RPC_META_WAITS, meta_handle_waits, false},
+    {RPC_META_CHECKSUM, meta_handle_checksum, false},
 };
 
 static void routes_set(struct meta_server *s, bool on)
@@ -583,6 +586,7 @@ static void server_free(struct meta_server *s)
     quiet_forget(s);
     transfer_forget_all(s);
     site_catalog_end(s);
+    meta_checksum_forget(s);
     meta_fsm_deinit(&s->fsm);
     mem_free(s);
 }
@@ -603,6 +607,7 @@ struct status *meta_server_start(struct fiber *f, const struct meta_server_optio
     s->role_task.run = role_run;
     list_head_init(&s->queue);
     list_head_init(&s->transfers);
+    list_head_init(&s->checksums);
     cond_init(&s->role_cond);
     quiet_init(s);
     cond_init(&s->calls_cond);
@@ -623,6 +628,7 @@ struct status *meta_server_start(struct fiber *f, const struct meta_server_optio
     metric_add(load_moves_metric(), 0);
     meta_fsm_init(&s->fsm, options->state);
     s->fsm.on_role = on_role;
+    s->fsm.on_entry = meta_checksum_after_entry;
     s->fsm.on_applied = on_applied;
     s->fsm.on_reloaded = on_reloaded;
     struct status *st = meta_fsm_load_on(f, &s->fsm);

@@ -166,6 +166,7 @@ struct meta_server {
         uint64_t revision, asked_ns; /* of its last poll */
     } watchers[META_WATCH_CONDS];    /* by node id, modulo the size */
     struct recent_ids recent_ids;
+    struct list checksums; /* members/checksum.h */
 };
 
 static inline bool meta_is_ready(const struct meta_server *s)

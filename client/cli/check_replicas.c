@@ -10,6 +10,7 @@
 #define VERDICT(x) SHERD__V1__REPLICA_VERDICT__REPLICA_VERDICT_##x
 
 enum {
+    METADATA_GROUP = 1, /* in place of a shard id */
     STATUS_MS = 10000,
     SHARD_MS = 3600 * 1000, /* The server gives up on a replica that does not answer. */
     TRIES = 3,              /* of a shard that is split or moved meanwhile */
@@ -125,22 +126,55 @@ static struct status *check_all(const char *host, uint16_t port, struct totals *
     return NULL;
 }
 
+/* Returns an exit code. A cluster that is too old for this comparison fails only if it is required. */
+static int check_metadata(const char *host, uint16_t port, bool is_required)
+{
+    SCOPED_ARENA(a);
+    Sherd__V1__CheckReplicasReply *reply = NULL;
+    struct status *st = call_check(host, port, METADATA_GROUP, a, &reply);
+    if (st != NULL) {
+        bool is_old = status_is(st, STATUS_UNSUPPORTED) || status_is(st, STATUS_NOT_FOUND);
+        printf("the metadata group was not checked: %s\n",
+               is_old ? "that needs cluster version 11" : st->message);
+        status_free(st);
+        return is_old && !is_required ? EXIT_OK : EXIT_USAGE;
+    }
+    for (size_t i = 0; i < reply->n_findings; i++) {
+        printf("%s\n", reply->findings[i]);
+    }
+    if (reply->verdict == VERDICT(EQUAL)) {
+        printf("the metadata group: its replicas are equal (%" PRIu64 " keys)\n", reply->keys);
+        return EXIT_OK;
+    }
+    if (reply->verdict == VERDICT(INCOMPLETE)) {
+        return EXIT_USAGE;
+    }
+    printf("  Nothing is repaired. Stop the node that differs from the majority, and keep its data"
+           " directory. Add a node, run \"sherd node remove\" for the stopped one, and check again."
+           " See docs/operating/check.md#metadata-that-differs.\n");
+    return EXIT_FAILED;
+}
+
 int check_replicas(const char *host, uint16_t port, uint64_t only_shard)
 {
+    if (only_shard == METADATA_GROUP) {
+        return check_metadata(host, port, true);
+    }
     struct totals totals = {0};
     struct status *st = only_shard != 0 ? check_shard(host, port, only_shard, &totals)
                                         : check_all(host, port, &totals);
     if (st != NULL) {
         return report(st, EXIT_USAGE);
     }
+    int metadata_code = only_shard == 0 ? check_metadata(host, port, false) : EXIT_OK;
     char size[32];
     printf(
         "shards with equal replicas: %zu, with replicas that differ: %zu, not fully compared: %zu"
         " (%s in each copy)\n",
         totals.equal, totals.different, totals.unchecked,
         cluster_bytes_text(totals.bytes, size, sizeof(size)));
-    if (totals.different > 0) {
+    if (totals.different > 0 || metadata_code == EXIT_FAILED) {
         return EXIT_FAILED;
     }
-    return totals.unchecked > 0 ? EXIT_USAGE : EXIT_OK;
+    return totals.unchecked > 0 ? EXIT_USAGE : metadata_code;
 }

@@ -99,7 +99,7 @@ static const struct command {
      "  --rate SIZE       read at most this much in a second (default 32MB); 0 is no limit\n"
      "  --replicas        instead, compare the rows of each shard's replicas, as $SHERD_USER; a\n"
      "                    replica that differs from the majority is stopped, saved and rebuilt\n"
-     "  --shard ID        with --replicas, compare only this shard\n"
+     "  --shard ID        with --replicas, compare only this shard; 1 is the metadata group\n"
      "  -q                do not print progress and other notices\n"
      "  -U USER           role to log in as (default $SHERD_USER or sherd), with $SHERD_PASSWORD\n"
      "  -h HOST, -p PORT  any node (default 127.0.0.1, gRPC port 7433)\n"

@@ -31,7 +31,7 @@ static bool is_open(const struct meta_sched *m, const Sherd__V1__Divergence *rec
     SCOPED_ARENA(a);
     const Sherd__V1__ShardDesc *shard = sched_shard_desc(m->server, a, record->shard_id);
     if (shard == NULL || record->replica_id == 0) {
-        return shard != NULL;
+        return shard != NULL || record->shard_id == META_GROUP_ID;
     }
     const Sherd__V1__ReplicaDesc *replica = sched_replica_on(shard, record->node_id);
     return replica != NULL && replica->replica_id == record->replica_id;

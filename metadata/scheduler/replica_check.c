@@ -6,6 +6,7 @@
 #include "cache/client_impl.h"
 #include "keys.h"
 #include "metadata/by_hand.h"
+#include "metadata/server.h"
 #include "replication/group.h"
 
 #include <inttypes.h>
@@ -34,6 +35,8 @@ struct check {
     struct loop *loop;
     struct arena *arena;
     Sherd__V1__ChecksumRequest request;
+    bool is_metadata;
+    const char *name;       /* of the group, for messages */
     struct slice shard_key; /* of the shard's descriptor in the metadata */
     uint64_t shard_revision;
     struct member members[GROUP_REPLICAS_MAX];
@@ -61,8 +64,8 @@ static struct status *call(struct fiber *f, struct check *c, const struct member
     uint64_t outer = fiber_deadline(f);
     uint64_t limit = loop_now_ns(c->loop) + ms_to_ns(CALL_MS);
     fiber_set_deadline(f, outer != 0 && outer < limit ? outer : limit);
-    struct status *st =
-        rpc_call(f, c->meta->rpc, m->node_id, RPC_SHARD_CHECKSUM, &c->request, a, (void **)out);
+    enum rpc_method method = c->is_metadata ? RPC_META_CHECKSUM : RPC_SHARD_CHECKSUM;
+    struct status *st = rpc_call(f, c->meta->rpc, m->node_id, method, &c->request, a, (void **)out);
     fiber_set_deadline(f, outer);
     return st;
 }
@@ -129,9 +132,8 @@ static struct status *mark(struct fiber *f, struct check *c)
         }
         TRY(back_off(f, &pause_ms));
     }
-    return status_hint(
-        status_new(UNAVAILABLE, "shard %" PRIu64 " has no reachable leader", c->request.shard_id),
-        "\"sherd status\" shows the nodes of its replicas.");
+    return status_hint(status_new(UNAVAILABLE, "%s has no reachable leader", c->name),
+                       "\"sherd status\" shows the nodes of its replicas.");
 }
 
 static struct status *ask_for_result(struct fiber *f, struct check *c, struct member *m,
@@ -228,12 +230,13 @@ static char *describe_difference(const struct check *c, const struct member *m,
                                                       "long values", "transaction records"};
     size_t part = first_different_part(m, reference);
     ASSERT(part < CHECKSUM_PARTS);
+    const char *what = c->is_metadata ? "keys" : names[part];
     const char *other = doubt == NULL ? "the majority"
                                       : arena_printf(c->arena, "node %" PRIu64, reference->node_id);
     return arena_printf(c->arena,
-                        "shard %" PRIu64 ": the %s on node %" PRIu64 " differ from those of %s at"
+                        "%s: the %s on node %" PRIu64 " differ from those of %s at"
                         " log index %" PRIu64 " (%" PRIu64 " and %" PRIu64 " keys)%s",
-                        c->request.shard_id, names[part], m->node_id, other, m->result->index,
+                        c->name, what, m->node_id, other, m->result->index,
                         m->result->parts[part]->keys, reference->result->parts[part]->keys,
                         doubt == NULL ? "" : arena_printf(c->arena, ", and %s", doubt));
 }
@@ -270,10 +273,10 @@ static struct status *commit_records(struct fiber *f, struct check *c,
     unchanged.key = pb_bytes(c->shard_key);
     unchanged.mod_revision = c->shard_revision;
     txn.compares = compares;
-    txn.n_compares = 1;
+    txn.n_compares = c->is_metadata ? 0 : 1;
     bool is_done = false;
     uint64_t revision = 0;
-    if (c->has_same_voters) {
+    if (c->has_same_voters || c->is_metadata) {
         TRY(meta_txn(f, c->meta, &txn, &is_done, &revision));
     }
     if (!is_done) {
@@ -324,9 +327,9 @@ static struct status *judge(struct fiber *f, struct check *c)
     }
     for (const struct member *m = c->members; m < c->members + c->count; m++) {
         if (m->failure != NULL) {
-            reply->findings[reply->n_findings++] = arena_printf(
-                c->arena, "shard %" PRIu64 ": the replica on node %" PRIu64 " was not compared: %s",
-                c->request.shard_id, m->node_id, m->failure);
+            reply->findings[reply->n_findings++] =
+                arena_printf(c->arena, "%s: the replica on node %" PRIu64 " was not compared: %s",
+                             c->name, m->node_id, m->failure);
         }
     }
     /* An earlier check that could not tell which replicas are right is out of date now. */
@@ -361,6 +364,7 @@ static void confirm(struct fiber *f, struct check *c)
 
 static struct status *read_shard(struct fiber *f, struct check *c)
 {
+    c->name = arena_printf(c->arena, "shard %" PRIu64, c->request.shard_id);
     const struct shard_info *shard = NULL;
     TRY(shard_named(f, c->meta, c->request.shard_id, &shard));
     SCOPED_BUF(key);
@@ -376,6 +380,20 @@ static struct status *read_shard(struct fiber *f, struct check *c)
     return NULL;
 }
 
+static struct status *read_metadata_group(struct fiber *f, struct check *c)
+{
+    c->name = "the metadata group";
+    TRY(meta_refresh(f, c->meta));
+    TRY(version_need(meta_version(c->meta), FEATURE_METADATA_CHECKSUMS));
+    Sherd__V1__ChecksumReply *reply = NULL;
+    TRY(meta_call(f, c->meta, RPC_META_CHECKSUM, &c->request, c->arena, (void **)&reply));
+    for (; c->count < reply->n_voters && c->count < GROUP_REPLICAS_MAX; c->count++) {
+        c->members[c->count] =
+            (struct member){.node_id = reply->voters[c->count], .is_voter = true};
+    }
+    return NULL;
+}
+
 struct status *replica_check_run(struct fiber *f, struct meta_client *meta, uint64_t shard_id,
                                  bool is_paced, struct arena *a,
                                  Sherd__V1__CheckReplicasReply **out)
@@ -384,6 +402,7 @@ struct status *replica_check_run(struct fiber *f, struct meta_client *meta, uint
     struct check c = {.meta = meta,
                       .loop = rpc_node_loop(meta->rpc),
                       .arena = a,
+                      .is_metadata = shard_id == META_GROUP_ID,
                       .request = SHERD__V1__CHECKSUM_REQUEST__INIT,
                       .reply = ARENA_NEW(a, Sherd__V1__CheckReplicasReply)};
     c.request.shard_id = shard_id;
@@ -391,12 +410,12 @@ struct status *replica_check_run(struct fiber *f, struct meta_client *meta, uint
     c.request.is_paced = is_paced;
     sherd__v1__check_replicas_reply__init(c.reply);
     c.reply->findings = ARENA_ARRAY(a, char *, GROUP_REPLICAS_MAX);
-    TRY(read_shard(f, &c));
+    TRY(c.is_metadata ? read_metadata_group(f, &c) : read_shard(f, &c));
     TRY(prepare(f, &c));
     TRY(mark(f, &c));
     TRY(collect(f, &c));
     TRY(judge(f, &c));
-    if (c.reply->verdict == VERDICT(EQUAL)) {
+    if (c.reply->verdict == VERDICT(EQUAL) && !c.is_metadata) {
         confirm(f, &c);
     }
     *out = c.reply;

@@ -19,6 +19,7 @@
 #include "base/log.h"
 #include "base/scoped.h"
 #include "metadata/replica_check.h"
+#include "metadata/server.h"
 #include "placement/merge.h"
 #include "replication/repair.h"
 
@@ -280,7 +281,7 @@ static void note_checked(struct replica *r)
     r->check_again_ns = 0;
 }
 
-static void check_in_background(struct fiber *f, struct shard_server *s, uint64_t shard_id)
+static bool is_found_equal(struct fiber *f, struct shard_server *s, uint64_t shard_id)
 {
     SCOPED_ARENA(a);
     Sherd__V1__CheckReplicasReply *reply = NULL;
@@ -288,7 +289,7 @@ static void check_in_background(struct fiber *f, struct shard_server *s, uint64_
     bool is_equal =
         st == NULL && reply->verdict == SHERD__V1__REPLICA_VERDICT__REPLICA_VERDICT_EQUAL;
     if (st != NULL && !s->is_stopping) {
-        LOGI("check", "the replicas of shard %" PRIu64 " were not compared: %s", shard_id,
+        LOGI("check", "the replicas of group %" PRIu64 " were not compared: %s", shard_id,
              st->message);
     }
     for (size_t i = 0; st == NULL && i < reply->n_findings; i++) {
@@ -297,6 +298,17 @@ static void check_in_background(struct fiber *f, struct shard_server *s, uint64_
         }
     }
     status_free(st);
+    return is_equal;
+}
+
+/* The metadata group shares the schedule of the first shard. */
+static void check_in_background(struct fiber *f, struct shard_server *s, uint64_t shard_id,
+                                bool is_first)
+{
+    bool is_equal = is_found_equal(f, s, shard_id);
+    if (is_first && version_has(meta_version(s->o.meta), FEATURE_METADATA_CHECKSUMS)) {
+        is_equal &= is_found_equal(f, s, META_GROUP_ID);
+    }
     struct replica *r = server_replica(s, shard_id);
     if (r != NULL) {
         note_checked(r);
@@ -315,7 +327,7 @@ static void run_schedule(struct fiber *f, struct shard_server *s, void *arg)
     for (struct status *st = NULL; !status_consume(st);) {
         const struct replica *r = find_due(s);
         if (r != NULL && version_has(meta_version(s->o.meta), FEATURE_REPLICA_CHECKSUMS)) {
-            check_in_background(f, s, r->shard_id);
+            check_in_background(f, s, r->shard_id, r->state->start.len == 0);
             st = fiber_yield(f);
         } else {
             st = fiber_sleep(f, ms_to_ns(look_ms));

@@ -54,6 +54,7 @@ enum rpc_place {
     X(META_PAST, 19, meta_past_request, meta_past_reply, FIRST)                                    \
     X(META_GC_LIMIT, 16, meta_gc_limit_request, meta_gc_limit_reply, FIRST)                        \
     X(META_STANDBY, 15, standby_catalog_request, standby_catalog, FIRST)                           \
+    X(META_CHECKSUM, 65, checksum_request, checksum_reply, FIRST)                                  \
     X(META_PIECE, 64, meta_piece, meta_piece, FIRST)                                               \
     X(META_WAITS, 58, waits_request, waits_reply, FIRST)                                           \
     X(META_TIMESTAMP_RELAY, 59, meta_timestamp_request, meta_timestamp_reply, FIRST)               \
@@ -106,7 +107,7 @@ enum rpc_method {
 #define X(name, number, request, reply, place) RPC_##name = number,
     RPC_METHODS(X)
 #undef X
-        RPC_METHOD_MAX = 65
+        RPC_METHOD_MAX = 66
 };
 
 /* One message, without its envelope; a larger one is LIMIT 54000. */

@@ -157,7 +157,8 @@
     X(EXTENSION_PACKAGES, 11, "adding an extension, or a member to one") \
     X(TOMBSTONES, 11, "deleting the definitions of a dropped database in batches") \
     X(NEW_GEOS, 11, "a cluster that begins with GEOS 3.13") \
-    X(INHERITED_PAST_READS, 11, "past_reads on a partitioned table")
+    X(INHERITED_PAST_READS, 11, "past_reads on a partitioned table") \
+    X(METADATA_CHECKSUMS, 11, "comparing the replicas of the metadata")
 
 enum version_feature {
 #define X(name, version, text) FEATURE_##name,

@@ -20,6 +20,9 @@
  * (metadata/scheduler/place.c). Any other difference gets a record with the replica id 0. That is
  * reported, and keeps balancing and merges from moving the replicas, since any of them may be the right one.
  *
+ * The shard id META_GROUP_ID stands for the metadata group (metadata/members/checksum.h). Its replicas are
+ * never witnesses, so a difference is reported but not repaired.
+ *
  *   diverged/<u64 shard id><u64 replica id>    Divergence
  */
 #ifndef METADATA_REPLICA_CHECK_H

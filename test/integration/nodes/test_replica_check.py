@@ -234,5 +234,36 @@ def a_copy_is_no_witness(stack):
     c.await_status(lambda s: not s["differences"] and not s["replaced"], "the difference is no longer reported")
 
 
+def plant_metadata(server, value):
+    """Stores a key that no log entry has, behind more bytes than one step of the comparison hashes."""
+    revision = (1).to_bytes(8, "big")
+    with contextlib.closing(Database(os.path.join(server.data, "state"))) as db:
+        for number in range(300):
+            db.put(b"mkcounter/filler%d" % number, revision + bytes(60000))
+        db.put(b"mkcounter/planted", revision + value)
+
+
+def wrong_metadata_is_found(stack):
+    c = Nodes(stack, 3, {"storage.replica_check_interval": "0s"})
+    c.says("check --replicas --shard 1", 0, "the metadata group: its replicas are equal")
+    for node in c:
+        c[node].stop()
+        c[node].values["storage.replica_check_interval"] = "2s"
+        plant_metadata(c[node], b"wrong" if node == 3 else b"right")
+    c.start(1, 2, 3)
+    finding = "the metadata group: the keys on node 3 differ"
+    c.await_status(lambda s: any(finding in text for text in s["differences"]), "the wrong value is found unasked")
+    c.says("check --replicas", 1, finding, "sherd node remove", "with replicas that differ: 0")
+    await_that(lambda: "replicas that differ 1" in c.sherd("status --check")[1], "the health check fails", 120)
+
+    c[3].stop()
+    c.says("check --replicas --shard 1", 2, "the metadata group: the replica on node 3 was not compared")
+    c.join(4)
+    c.await_status(lambda s: [n["state"] == "up" for n in s["nodes"]] == [True, True, False, True], "node 4 can replace node 3")
+    c.says("node remove 3", 0)
+    await_that(lambda: c.sherd("check --replicas")[0] == 0, "all replicas are equal", 120)
+    c.await_status(lambda s: not s["differences"], "the difference is no longer reported")
+
+
 if __name__ == "__main__":
-    raise SystemExit(run([wrong_rows_are_found, moves_compare_first, a_copy_is_no_witness]))
+    raise SystemExit(run([wrong_rows_are_found, moves_compare_first, a_copy_is_no_witness, wrong_metadata_is_found]))
