@@ -297,9 +297,9 @@ static struct status *broken(const struct checked *c, const char *what)
 
 static struct status *hint_at_rotation(struct status *st)
 {
-    return status_hint(
-        st, "If a program such as logrotate has moved or emptied the file, exclude "
-            "audit.log from it. The server rotates the log by audit.size and audit.keep.");
+    return status_hint(st,
+                       "If a program such as logrotate has moved or emptied the file, exclude "
+                       "audit.log from it. The server rotates the log by audit.size and audit.keep.");
 }
 
 static struct status *check_line(struct checked *c, EVP_MD_CTX *hasher, const char *line)
@@ -396,8 +396,7 @@ struct status *audit_verify(char *const *paths, size_t count, bool is_strict,
     qsort(files, count, sizeof(*files), by_place);
     SCOPED_BUF(report);
     for (const struct checked *c = files; c < files + count && st == NULL; c++) {
-        const struct checked *next =
-            c + 1 < files + count && c[1].node_id == c->node_id ? c + 1 : NULL;
+        const struct checked *next = c + 1 < files + count && c[1].node_id == c->node_id ? c + 1 : NULL;
         st = check_end(c, next);
         buf_printf(&report,
                    "%s: ok, node %" PRIu64 ", lines %" PRIu64 " to %" PRIu64 ", last hash %s\n",

@@ -38,8 +38,8 @@ struct schema_txn {
     int nops, cap;
     struct logged_key *keys;
     struct catalog *base, *overlay;
-    int overlay_ops;      /* how many of ops the overlay has */
-    int overlay_built;    /* how many of `built` it has */
+    int overlay_ops;   /* how many of ops the overlay has */
+    int overlay_built; /* how many of `built` it has */
     bool may_hide_change; /* schema_check_rights() has to look at the log */
     struct held_job held;
     uint64_t job_revision; /* 0: there is no job yet */
@@ -57,7 +57,7 @@ struct schema_txn {
     void *on_lock_ctx;
     bool has_weak_lock;      /* LOCK TABLE in a mode that only this router knows of */
     bool has_skipped_router; /* one may not have seen its sequence locks */
-    bool hides_indexes;      /* schema_hide_indexes() was called */
+    bool hides_indexes; /* schema_hide_indexes() was called */
     uint32_t *schemas;
     uint64_t *schema_revisions;
     int nschemas;

@@ -422,21 +422,13 @@ const struct func_column *func_columns(const struct func_def *f)
           {"sql_error_code", TYPE_TEXT}}},
         /* pg_identify_object, pg_identify_object_as_address */
         {3839,
-         {{"type", TYPE_TEXT},
-          {"schema", TYPE_TEXT},
-          {"name", TYPE_TEXT},
-          {"identity", TYPE_TEXT}}},
+         {{"type", TYPE_TEXT}, {"schema", TYPE_TEXT}, {"name", TYPE_TEXT}, {"identity", TYPE_TEXT}}},
         {3382,
-         {{"type", TYPE_TEXT},
-          {"object_names", TYPE_TEXT_ARRAY},
-          {"object_args", TYPE_TEXT_ARRAY}}},
+         {{"type", TYPE_TEXT}, {"object_names", TYPE_TEXT_ARRAY}, {"object_args", TYPE_TEXT_ARRAY}}},
         /* pg_get_publication_tables, as in PostgreSQL 15 and from 16 on */
         {6119, {{"relid", TYPE_OID}, {"attrs", TYPE_INT2VECTOR}, {"qual", TYPE_TEXT}}},
         {13120,
-         {{"pubid", TYPE_OID},
-          {"relid", TYPE_OID},
-          {"attrs", TYPE_INT2VECTOR},
-          {"qual", TYPE_TEXT}}},
+         {{"pubid", TYPE_OID}, {"relid", TYPE_OID}, {"attrs", TYPE_INT2VECTOR}, {"qual", TYPE_TEXT}}},
         /* pg_timezone_abbrevs */
         {2599, {{"abbrev", TYPE_TEXT}, {"utc_offset", TYPE_INTERVAL}, {"is_dst", TYPE_BOOL}}},
         /* unnest(tsvector) */
@@ -533,10 +525,9 @@ const struct func_def *func_next(const struct func_def *f, bool is_operator)
 bool agg_is_repeatable(const struct func_def *f)
 {
     static const struct agg_ops *const exact[] = {
-        &agg_count_star,   &agg_count,  &agg_min,    &agg_max,     &agg_collated_min,
-        &agg_collated_max, &agg_avg_i,  &agg_avg_iv, &agg_avg_num, &agg_bool_and,
-        &agg_bool_or,      &agg_sum_i4, &agg_sum_i8, &agg_sum_iv,  &agg_sum_num,
-        &agg_string,       &agg_array};
+        &agg_count_star, &agg_count, &agg_min, &agg_max, &agg_collated_min, &agg_collated_max,
+        &agg_avg_i, &agg_avg_iv, &agg_avg_num, &agg_bool_and, &agg_bool_or, &agg_sum_i4, &agg_sum_i8, &agg_sum_iv, &agg_sum_num,
+        &agg_string, &agg_array};
     for (size_t i = 0; i < sizeof(exact) / sizeof(*exact); i++) {
         if (f->agg == exact[i]) {
             return true;

@@ -70,7 +70,7 @@ void catalog_search_oid(const struct catalog *c, uint32_t oid, catalog_hit_fn fn
 #define CATALOG_MENTIONS_BY_NAME 0u
 /* Likewise: the tables that have an index with an access method or an operator class of its own. */
 #define CATALOG_MENTIONS_INDEX_CLASS 1u
-/* Tables, types, routines and sequences that may refer to this id or have it (metadata/cache/mentions.h). */
+/* Tables, types, routines and sequences that may refer to this id or have it (metadata/mentions.h). */
 void catalog_search_mentions(const struct catalog *c, uint32_t id, catalog_hit_fn fn, void *ctx);
 void catalog_search_name(const struct catalog *c, struct slice name, bool is_prefix,
                          catalog_hit_fn fn, void *ctx);

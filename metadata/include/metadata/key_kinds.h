@@ -206,7 +206,7 @@
     /* A dropped database whose keys are still being deleted: metadata/tombstones.h */ \
     X(TOMBSTONE, "deaddb/", "<u32 id>", BYTES("empty"), CLUSTER, \
       WATCHED, STANDBY, OMITTED, OMITTED, DEFINITION, WAITS, EXPIRES, KEPT) \
-    /* The GEOS that the cluster was created with: sql/spatial/versions.h */ \
+    /* The GEOS of the cluster (sql/spatial/versions.h), and "geos/checked" (geos_change.c) */ \
     X(GEOS, "geos/", "<version>", BYTES("1"), CLUSTER, \
       WATCHED, STANDBY, OMITTED, OMITTED, COPIED, ALLOWS, STAYS, KEPT)
 /* clang-format on */

@@ -684,8 +684,7 @@ static struct status *node_nullif(struct analyzer *z, struct scope *sc, const Pg
     const struct func_def *f;
     type_oid left = l->type, right = 0, result = 0, mark = query_ctid(z->q, l);
     if (mark == 0 && (l->type != TYPE_TID || query_ctid(z->q, r) == 0) &&
-        status_consume(
-            resolve_op(z, slice_str("="), l->type, r->type, &f, &left, &right, &result))) {
+        status_consume(resolve_op(z, slice_str("="), l->type, r->type, &f, &left, &right, &result))) {
         left = l->type; /* It is a user's operator, or one between two kinds of rows. */
     }
     if (left != l->type) {

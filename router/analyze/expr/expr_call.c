@@ -388,8 +388,7 @@ static struct status *sublink_test(struct analyzer *z, struct scope *sc, const P
     } else if ((int)row->n_args != b->nouts) {
         TRY(row_items(z, sc, row, &given)); /* t.* stands for its columns. */
     } else {
-        given = (struct target_list){.n = b->nouts,
-                                     .exprs = ARENA_ARRAY(z->a, struct expr *, b->nouts)};
+        given = (struct target_list){.n = b->nouts, .exprs = ARENA_ARRAY(z->a, struct expr *, b->nouts)};
         for (int i = 0; i < given.n; i++) {
             TRY(analyze_expr(z, sc, row->args[i], &given.exprs[i]));
         }

@@ -44,12 +44,9 @@ struct search {
 static const struct owned_kind {
     enum key_kind key;
     uint32_t kind;
-} drop_order[] = {{KEY_KIND_TABLE, ACL_TABLE},
-                  {KEY_KIND_SEQUENCE, ACL_SEQUENCE},
-                  {KEY_KIND_TYPE, ACL_TYPE},
-                  {KEY_KIND_ROUTINE, ACL_FUNCTION},
-                  {KEY_KIND_EXTENSION, KIND_EXTENSION},
-                  {KEY_KIND_SCHEMA, ACL_SCHEMA},
+} drop_order[] = {{KEY_KIND_TABLE, ACL_TABLE},          {KEY_KIND_SEQUENCE, ACL_SEQUENCE},
+                  {KEY_KIND_TYPE, ACL_TYPE},            {KEY_KIND_ROUTINE, ACL_FUNCTION},
+                  {KEY_KIND_EXTENSION, KIND_EXTENSION}, {KEY_KIND_SCHEMA, ACL_SCHEMA},
                   {KEY_KIND_DATABASE, ACL_DATABASE}};
 
 /* NULL if such a descriptor has no owner. */
@@ -94,8 +91,7 @@ static bool see_descriptor(void *ctx, struct slice key, const void *descriptor)
         .database = id_field(m, "database_id"),
         .schema = info->schema.in == KEY_ID_FIELD ? id_field(m, "schema_id") : 0,
         .descriptor = m,
-        .owner_at =
-            protobuf_c_message_descriptor_get_field_by_name(m->descriptor, "owner")->offset};
+        .owner_at = protobuf_c_message_descriptor_get_field_by_name(m->descriptor, "owner")->offset};
     memcpy(&owner, (const char *)m + o.owner_at, sizeof(owner));
     if ((s->role == NULL || strcmp(owner, s->role) == 0) &&
         (s->database == 0 || o.database == 0 || o.database == s->database)) {
@@ -247,8 +243,7 @@ static bool see_publications(void *ctx, const Sherd__V1__DatabaseDesc *db)
         const Sherd__V1__PublicationDesc *p = db->publications[i];
         if (role_of_owner(r->d->catalog, p->owner) == r->role) {
             reason(r, "owner of",
-                   &(struct acl_object){
-                       .id.database = db->id, .noun = "publication", .name = p->name});
+                   &(struct acl_object){.id.database = db->id, .noun = "publication", .name = p->name});
         }
     }
     return true;

@@ -172,8 +172,7 @@ int index_rows_batch(const Sherd__V1__TableDesc *t, int usual)
 }
 
 static struct status *term_keys(const struct index_rows *x, const struct tree_reader *by,
-                                const Sherd__V1__IndexDesc *ix, struct datum *row,
-                                struct terms *out)
+                                const Sherd__V1__IndexDesc *ix, struct datum *row, struct terms *out)
 {
     bool has = true;
     TRY(index_rows_has(x, out->arena, ix, row, &has));

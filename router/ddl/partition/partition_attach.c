@@ -78,8 +78,7 @@ struct status *partition_validate_rows(struct ddl *d, const Sherd__V1__TableDesc
     if (leaf != NULL) {
         return status_about_table(
             status_sql(CONSTRAINT, "23514",
-                       "partition constraint of relation \"%s\" is violated by some row",
-                       leaf->name),
+                       "partition constraint of relation \"%s\" is violated by some row", leaf->name),
             leaf, NULL, NULL);
     }
     if (rest == NULL || rest->id == t->id) {
@@ -87,13 +86,12 @@ struct status *partition_validate_rows(struct ddl *d, const Sherd__V1__TableDesc
     }
     TRY(bound_condition(&d->x->env, d->a, parent, t->partition_bound, &sql));
     TRY(find_breach(d, rest, arena_printf(d->a, "NOT (%s)", sql), &leaf));
-    return leaf == NULL
-               ? NULL
-               : status_about_table(status_sql(CONSTRAINT, "23514",
-                                               "updated partition constraint for default "
-                                               "partition \"%s\" would be violated by some row",
-                                               leaf->name),
-                                    leaf, NULL, NULL);
+    return leaf == NULL ? NULL
+                        : status_about_table(status_sql(CONSTRAINT, "23514",
+                                                  "updated partition constraint for default "
+                                                  "partition \"%s\" would be violated by some row",
+                                                  leaf->name),
+                                       leaf, NULL, NULL);
 }
 
 /* ---- joining ---- */

@@ -157,8 +157,7 @@ static struct status *add_key_column(struct ddl *d, Sherd__V1__TableDesc *t,
     TRY(collation_sorts_by(&d->x->env, d->a, c->type,
                            c->collation != 0 ? c->collation : collation_over(d, t, e), &locale));
     uint32_t own = collation_over(d, t, e);
-    if (collation_equates_by(d->catalog, c->type, own) != NULL &&
-        (c->attnum != 0 || c->collation == 0)) {
+    if (collation_equates_by(d->catalog, c->type, own) != NULL && (c->attnum != 0 || c->collation == 0)) {
         if (c->attnum == 0 || (c->collation != 0 && c->collation != own) ||
             key->strategy == STRATEGY(RANGE)) {
             return status_hint(
@@ -310,8 +309,7 @@ static struct status *list_bound(struct new_bound *x, const PgQuery__PartitionBo
         if (child != x->level.default_child) {
             return overlaps(x, child);
         }
-        key_put_datum(&key, &(struct key_column){.type = c->type, .locale = x->level.locales[0]},
-                      &v.d);
+        key_put_datum(&key, &(struct key_column){.type = c->type, .locale = x->level.locales[0]}, &v.d);
         if (key_set_add(&seen, buf_slice(&key), NULL)) {
             add_value(x, c->type, v);
         }

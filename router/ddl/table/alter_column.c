@@ -185,11 +185,11 @@ static struct status *put_column(struct ddl *d, const Sherd__V1__TableDesc *old,
     bool refuses_null = col->domain != 0 && domain_refuses_null(d->catalog, col->domain);
     refuses_null |= col->not_null;
     struct expr *null = expr_const(d->a, col->type, DATUM_NULL), *checked = null;
-    TRY(col->domain != 0 ? domain_value(d->f, &d->x->env, d->a, col->domain, null, &checked)
-                         : NULL);
+    TRY(col->domain != 0 ? domain_value(d->f, &d->x->env, d->a, col->domain, null, &checked) : NULL);
     if ((refuses_null || checked != null) && is_null) {
-        TRY(query_has_rows(
-            d, NULL, arena_printf(d->a, "SELECT 1 FROM ONLY %s LIMIT 1", table_ref(d, t)), &any));
+        TRY(query_has_rows(d, NULL,
+                           arena_printf(d->a, "SELECT 1 FROM ONLY %s LIMIT 1", table_ref(d, t)),
+                           &any));
     }
     if (any && !refuses_null) { /* A CHECK of the domain may reject NULL. */
         return plan_constant(d->f, d->x, checked, &(struct datum){0});

@@ -30,8 +30,7 @@ static struct status *new_value_expr(struct ddl *d, const Sherd__V1__TableDesc *
     struct expr *e;
     if (using == NULL) {
         e = expr_column(d->a, was->type, was->typmod, (int)was->ordinal);
-        if (was->type != col->type &&
-            !can_cast(&d->x->env, was->type, col->type, CAST_ASSIGNMENT)) {
+        if (was->type != col->type && !can_cast(&d->x->env, was->type, col->type, CAST_ASSIGNMENT)) {
             const char *type = type_shown(d->a, d->x->env.io, col->type, col->typmod);
             struct status *st = status_sql(
                 INVALID, "42804", "column \"%s\" cannot be cast automatically to type %s",

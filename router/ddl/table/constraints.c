@@ -326,11 +326,11 @@ struct status *check_no_duplicates(struct ddl *d, const Sherd__V1__TableDesc *t,
                      (char *)quoted_names.data),
         &any, &key);
     if (st == NULL && any) {
-        st = status_about_table(
-            status_detail(
-                status_sql(CONSTRAINT, "23505", "could not create unique index \"%s\"", ix->name),
-                "Key (%s)=(%s) is duplicated.", (char *)names.data, key),
-            t, NULL, ix->name);
+        st =
+            status_about_table(status_detail(status_sql(CONSTRAINT, "23505",
+                                                  "could not create unique index \"%s\"", ix->name),
+                                       "Key (%s)=(%s) is duplicated.", (char *)names.data, key),
+                         t, NULL, ix->name);
     }
     buf_deinit(&names);
     buf_deinit(&quoted_names);

@@ -121,11 +121,10 @@ static struct status *check_not_null(const Sherd__V1__TableDesc *t, const struct
 {
     for (size_t i = 0; i < t->n_columns; i++) {
         if (row[i].is_null && t->columns[i]->not_null && !t->columns[i]->dropped) {
-            return status_about_table(
-                status_sql(CONSTRAINT, "23502",
-                           "column \"%s\" of relation \"%s\" contains null values",
-                           t->columns[i]->name, t->name),
-                t, t->columns[i]->name, NULL);
+            return status_about_table(status_sql(CONSTRAINT, "23502",
+                                           "column \"%s\" of relation \"%s\" contains null values",
+                                           t->columns[i]->name, t->name),
+                                t, t->columns[i]->name, NULL);
         }
     }
     return NULL;

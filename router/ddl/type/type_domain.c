@@ -210,10 +210,10 @@ static struct status *judge_rows(struct ddl *d, const Sherd__V1__TypeDesc *t,
                 TRY(has_value(d, tables[i], col, sql, &any));
             }
             if (any) {
-                struct status *st = status_sql(
-                    CONSTRAINT, k != NULL ? "23514" : "23502",
-                    "column \"%s\" of table \"%s\" contains %s", col->name, tables[i]->name,
-                    k != NULL ? "values that violate the new constraint" : "null values");
+                struct status *st =
+                    status_sql(CONSTRAINT, k != NULL ? "23514" : "23502",
+                               "column \"%s\" of table \"%s\" contains %s", col->name, tables[i]->name,
+                               k != NULL ? "values that violate the new constraint" : "null values");
                 return status_about_table(st, tables[i], col->name, NULL);
             }
         }

@@ -66,7 +66,7 @@ struct reference {
     /* Of its actions, by is_delete and by 1 + the varying column of a key group. Later references
      * point into them. */
     struct plan *plans[2][FOREIGN_COLUMNS_MAX + 1];
-    uint64_t moves_statement;          /* the last statement with moves */
+    uint64_t moves_statement; /* the last statement with moves */
     uint64_t moves_cause, moves_place; /* where they are */
 };
 
@@ -111,7 +111,7 @@ struct foreign_queue {
     uint64_t last_place, last_number;
     uint64_t cause;          /* of the row that is being written; 0 in the client's statement */
     struct key_group *group; /* of the running action, if it has several keys */
-    uint64_t statement;      /* the one that is running: 1 for the client's, then the actions */
+    uint64_t statement; /* the one that is running: 1 for the client's, then the actions */
     bool has_acted;
     struct gathering gathering;
     struct trigger_state *triggers; /* or NULL */
