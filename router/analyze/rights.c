@@ -6,6 +6,8 @@
 #include "catalog/objects.h"
 #include "catalog/routine_names.h"
 #include "catalog/routine_uses.h"
+#include "strict_sql.h"
+#include "type_usage.h"
 #include "unread_columns.h"
 #include "catalog/system.h"
 #include "view.h"
@@ -72,6 +74,32 @@ bool cast_runs_code(const struct plan_env *env, const Sherd__V1__TypeDesc *t)
         t = t->below != 0 ? catalog_type_by_id(env->catalog, type_user_id(t->below)) : NULL;
     }
     return runs;
+}
+
+struct status *type_usage_warn(const struct plan_env *env, const Sherd__V1__TypeDesc *t,
+                               struct status *denial)
+{
+    if (!status_consume(denial)) {
+        return NULL;
+    }
+    struct status *st =
+        status_sql(INVALID, "01000", "type \"%s\" is named without USAGE on its schema \"%s\"",
+                   t->name, catalog_schema_by_id(env->catalog, t->schema_id)->name);
+    return warn_unless_strict(env, status_hint(st, "Grant USAGE on the schema to this role."));
+}
+
+struct status *rights_of_type(struct analyzer *z, const Sherd__V1__TypeDesc *t)
+{
+    const struct plan_env *env = z->env;
+    if (cast_runs_code(env, t)) {
+        return rights_of_name(z, t->schema_id);
+    }
+    if (env->role == 0 || z->rights_view != NULL || z->sql == NULL || is_stored_text(env) ||
+        t->schema_id == env->temp_schema) {
+        return NULL;
+    }
+    return type_usage_warn(
+        env, t, acl_need_on(actor_in(env, env->role), ACL_SCHEMA, t->schema_id, RIGHT_USAGE));
 }
 
 void rights_of_functions(struct analyzer *z)

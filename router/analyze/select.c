@@ -621,6 +621,7 @@ static struct status *select_from_rows(struct analyzer *z, struct scope *sc,
     for (int i = 0; items != NULL && !compares_all && i < nitems; i++) {
         if (items[i] != NULL && !is_key(&q, i)) {
             select_item_is_output(z, items[i], vars[i], vars, is_plain);
+            select_item_is_computed_in(items[i], q.rel, rows, q.visible);
         }
     }
     out->rel = q.rel;

@@ -4,6 +4,8 @@
 #include "base/scoped.h"
 #include "catalog/acl.h"
 #include "catalog/routine_uses.h"
+#include "execute_right.h"
+#include "rel_facts.h"
 
 struct input {
     int var;
@@ -25,6 +27,10 @@ struct select_item {
     const struct routine_right *cte_rights; /* Each reference to the query needs them. */
     const struct select_item *outer;        /* in whose sub-select it stands; or NULL */
     bool is_unread;
+    bool has_effects; /* in a sub-select, or in the arguments of an aggregate or window call */
+    struct rel *top;  /* see select_item_is_computed_in() */
+    const struct rel *rows;
+    int nouts;
 };
 
 /* A select list during its analysis. */
@@ -77,13 +83,50 @@ static void describe(struct item_list *l, struct select_item *item, const struct
     expr_vars(e, take_reads, l);
 }
 
+static void count_all_reads(struct item_list *l)
+{
+    for (int var = 0; var < l->nvars; var++) {
+        l->counted[var] = l->z->q->vars[var].reads;
+    }
+}
+
+/* Notes the operators of e. Returns false if a sub-select or an aggregate may hide some. */
+static bool note_operators(struct analyzer *z, const struct scope *sc, const struct expr *e)
+{
+    if (e == NULL) {
+        return true;
+    }
+    execute_note(z->env, e);
+    bool is_complete = e->kind != EXPR_SUBPLAN;
+    for (int i = 0; is_complete && i < e->nargs; i++) {
+        is_complete = note_operators(z, sc, e->args[i]);
+    }
+    return is_complete && !(e->kind == EXPR_COLUMN && expr_uses(e, sc->naggs, sc->agg_vars));
+}
+
+/* A window sorts the rows even if its calls are unread, so the statement needs its operators. */
+static bool note_window(struct analyzer *z, const struct scope *sc, const struct window *w)
+{
+    bool is_complete =
+        note_operators(z, sc, w->frame.start_offset) && note_operators(z, sc, w->frame.end_offset);
+    for (int i = 0; i < w->nparts + w->norder; i++) {
+        is_complete &= note_operators(z, sc, i < w->nparts ? w->parts[i] : w->order[i - w->nparts]);
+    }
+    return is_complete;
+}
+
+static bool call_has_effects(const struct query *q, struct agg_call *call)
+{
+    return rel_has_effects(q, &(struct rel){.kind = REL_AGG, .naggs = 1, .aggs = call});
+}
+
 static struct status *analyze_item(struct item_list *l, struct scope *sc,
                                    const PgQuery__ResTarget *target, struct target_list *out)
 {
     struct analyzer *z = l->z;
     struct routine_uses *uses = z->env->routines;
     struct routine_right *of_statement = uses->rights;
-    int first = out->n, ncalls = sc->nwindow_calls + sc->nsrfs;
+    int first = out->n, ncalls = sc->nwindow_calls, nsrfs = sc->nsrfs, naggs = sc->naggs;
     const struct select_item *older = uses->items;
     uses->rights = NULL;
     struct status *st =
@@ -95,11 +138,20 @@ static struct status *analyze_item(struct item_list *l, struct scope *sc,
     for (struct select_item *in = whole->next; in != older && in->cte == NULL; in = in->next) {
         in->outer = in->outer != NULL ? in->outer : whole;
     }
+    bool is_only_value = out->n == first + 1 && sc->nsrfs == nsrfs; /* A set adds rows. */
+    whole->has_effects = is_only_value && expr_has_effects(z->q, out->exprs[first]);
+    for (int i = ncalls; i < sc->nwindow_calls; i++) {
+        is_only_value &= note_window(z, sc, sc->window_calls[i].window);
+        whole->has_effects |= call_has_effects(z->q, &sc->window_calls[i].call);
+    }
+    for (int i = naggs; i < sc->naggs; i++) {
+        whole->has_effects |= call_has_effects(z->q, &sc->aggs[i]);
+    }
     bool is_star = target->val->node_case == PG_QUERY__NODE__NODE_COLUMN_REF;
     for (int i = first; i < out->n; i++) {
         struct select_item *item = NULL;
-        if (out->n == first + 1 && sc->nwindow_calls + sc->nsrfs == ncalls) {
-            item = whole; /* A window or a set would decide the order or the number of rows. */
+        if (is_only_value) {
+            item = whole;
         } else if (is_star && out->exprs[i]->kind == EXPR_COLUMN) {
             item = add_item(z, NULL);
         }
@@ -107,6 +159,7 @@ static struct status *analyze_item(struct item_list *l, struct scope *sc,
         TRY(ARENA_ROOM(z->a, l));
         l->v[l->n++] = item;
     }
+    count_all_reads(l); /* The next item must not take those in the arguments of an aggregate. */
     return NULL;
 }
 
@@ -123,9 +176,7 @@ struct status *select_items_analyze(struct analyzer *z, struct scope *sc,
     SCOPED_ARENA(scratch);
     struct item_list items = {
         .z = z, .nvars = z->q->nvars, .counted = ARENA_ARRAY(scratch, int, z->q->nvars + 1)};
-    for (int var = 0; var < items.nvars; var++) {
-        items.counted[var] = z->q->vars[var].reads;
-    }
+    count_all_reads(&items);
     for (size_t i = 0; i < s->n_target_list; i++) {
         TRY(analyze_item(&items, sc, s->target_list[i]->res_target, out));
     }
@@ -140,6 +191,14 @@ void select_item_is_output(struct analyzer *z, struct select_item *item, int var
     item->outs = outs;
     item->may_be_computed = !is_plain;
     item->own_reads = !is_plain && item->ninputs == 0 ? z->q->vars[var].reads : 0;
+}
+
+void select_item_is_computed_in(struct select_item *item, struct rel *top, const struct rel *rows,
+                                int nouts)
+{
+    item->top = top;
+    item->rows = rows;
+    item->nouts = nouts;
 }
 
 void select_items_in_from(struct analyzer *z, const struct block *b)
@@ -211,7 +270,8 @@ static void need_rights(struct analyzer *z, struct select_item *items, bool of_o
 {
     int *unread = ARENA_ARRAY(z->a, int, z->q->nvars + 1); /* reads, by var */
     for (struct select_item *item = items; item != NULL; item = item->next) {
-        bool is_optional = item->is_in_from && (of_operators || !item->may_be_computed) &&
+        bool is_optional = item->is_in_from &&
+                           !(of_operators ? item->has_effects : item->may_be_computed) &&
                            !is_materialized(item->cte);
         /* A column keeps its var, so whoever reads the item counts as a reader of that var. */
         bool is_passed_on = is_optional && item->is_column && item->ninputs == 1 &&
@@ -231,6 +291,111 @@ static void need_rights(struct analyzer *z, struct select_item *items, bool of_o
              r = r->next) {
             if (is_operator(r->oid) == of_operators) {
                 routine_uses_right(z->env, r->oid);
+            }
+        }
+    }
+}
+
+struct blanking {
+    struct arena *a;
+    const struct select_item *item;
+};
+
+static void blank_var(void *ctx, int var);
+
+static void blank_expr(struct blanking *b, struct expr **e)
+{
+    const struct expr *old = *e;
+    if (old != NULL && old->kind != EXPR_CONST) {
+        *e = expr_null(b->a, old->type, old->typmod);
+        expr_vars(old, blank_var, b);
+    }
+}
+
+static void blank_call(struct blanking *b, struct agg_call *call)
+{
+    for (int i = 0; i < call->nargs; i++) {
+        blank_expr(b, &call->args[i]);
+    }
+    for (int i = 0; i < call->norder; i++) {
+        blank_expr(b, &call->order[i].key);
+    }
+    blank_expr(b, &call->filter);
+    if (call->func->class != FUNC_WINDOW) { /* Some aggregates refuse a NULL. */
+        call->filter = expr_null(b->a, TYPE_BOOL, -1);
+    }
+}
+
+/* Whether the node itself does more with the var than to pass it on. */
+static bool node_reads(const struct rel *r, int var)
+{
+    struct rel alone = *r;
+    alone.left = NULL;
+    bool reads = r->kind != REL_PROJECT && rel_uses(&alone, 1, &var);
+    for (int i = 0; r->kind == REL_PROJECT && i < r->nexprs; i++) {
+        reads |= r->vars[i] != var && expr_uses(r->exprs[i], 1, &var);
+    }
+    for (int i = 0; i < r->nsorts; i++) {
+        reads |= r->sorts[i].var == var;
+    }
+    return reads;
+}
+
+/* Stops the item's query from computing the var, unless it needs that for something else. */
+static void blank_var(void *ctx, int var)
+{
+    struct blanking *b = ctx;
+    for (int i = 0; var != b->item->var && i < b->item->nouts; i++) {
+        if (b->item->outs[i] == var) {
+            return;
+        }
+    }
+    for (struct rel *r = b->item->top; r != NULL && r != b->item->rows && !node_reads(r, var);
+         r = r->left) {
+        for (int i = 0; r->kind == REL_PROJECT && i < r->nexprs; i++) {
+            if (r->vars[i] == var && !rel_has_var(r->left, var)) {
+                blank_expr(b, &r->exprs[i]);
+            }
+        }
+        for (int i = 0; i < r->naggs; i++) {
+            if (r->vars[r->nvars - r->naggs + i] == var) {
+                blank_call(b, &r->aggs[i]);
+            }
+        }
+    }
+}
+
+static bool has_restricted_operator(const struct plan_env *env, const struct select_item *item)
+{
+    bool has = false;
+    for (const struct routine_right *r = item->rights; r != NULL; r = r->next) {
+        struct access_id id = {ACL_FUNCTION, r->oid, 0, env->database_id};
+        if (is_operator(r->oid) && catalog_access(env->catalog, id) != NULL) {
+            has = true;
+        } else if (is_operator(r->oid)) {
+            routine_uses_operator(env, r->oid); /* The first REVOKE outdates the plan. */
+        }
+    }
+    return has;
+}
+
+void select_items_blank(struct analyzer *z)
+{
+    struct select_item *items = z->env->routines->items;
+    if (items == NULL) {
+        return;
+    }
+    need_rights(z, items, true);
+    /* An item that is only an aggregate comes last, because others may share that. */
+    for (int round = 0; round < 2; round++) {
+        for (const struct select_item *item = items; item != NULL; item = item->next) {
+            const struct select_item *whole = item;
+            while (whole->outer != NULL && whole->outer->is_unread) {
+                whole = whole->outer;
+            }
+            if (item->is_unread && whole->is_column == (round == 1) &&
+                has_restricted_operator(z->env, item)) {
+                blank_var(&(struct blanking){z->a, whole}, whole->var);
             }
         }
     }

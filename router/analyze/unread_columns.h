@@ -7,7 +7,7 @@
  * only unread items name it.
  *
  * A plan may compute an unread column of a WITH query, a UNION ALL or a grouping all the same. There,
- * only built-in operators and casts are exempt.
+ * only built-in operators and casts are exempt, and select_items_blank() makes sure that they never run.
  */
 #ifndef ROUTER_ANALYZE_UNREAD_COLUMNS_H
 #define ROUTER_ANALYZE_UNREAD_COLUMNS_H
@@ -24,6 +24,9 @@ struct status *select_items_analyze(struct analyzer *z, struct scope *sc,
 /* The item's own query uses it for nothing but `var`, which is one of the block's `outs`. */
 void select_item_is_output(struct analyzer *z, struct select_item *item, int var, const int *outs,
                            bool is_plain);
+/* The rels from `top` down to `rows`, without that one, compute the nouts outputs of its query. */
+void select_item_is_computed_in(struct select_item *item, struct rel *top, const struct rel *rows,
+                                int nouts);
 /* Keeps the functions noted since waiver_begin(). select_items_link() notes them for each reference. */
 void select_items_end_cte(struct analyzer *z, const struct cte *cte);
 /* The columns of `to` are those of n other blocks: the sides of a UNION ALL, or the query of `cte`. */
@@ -31,6 +34,9 @@ void select_items_link(struct analyzer *z, const struct block *to, int n, const 
                        const struct cte *cte);
 /* The outputs of the block are read only by their names, as those of an item of FROM are. */
 void select_items_in_from(struct analyzer *z, const struct block *b);
+/* Before planning, replaces by NULL each unread item with an operator or cast that has a privilege list.
+ * It ignores what the role holds now, because the plan may outlive a REVOKE. */
+void select_items_blank(struct analyzer *z);
 /* Adds the functions of the items that may be read to z->env->routines->rights. */
 void select_items_need_rights(struct analyzer *z);
 

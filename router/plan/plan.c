@@ -16,6 +16,7 @@
 #include "analyze/routine/inline_trigger.h"
 #include "analyze/routine/routines.h"
 #include "analyze/routine/variable.h"
+#include "analyze/unread_columns.h"
 #include "append.h"
 #include "base/check.h"
 #include "base/failpoint.h"
@@ -323,6 +324,7 @@ static struct status *make(struct plan *p, struct analyzer *z, const PgQuery__No
     TRY(rights_finish(z));
     TRY(q->dml != NULL ? inline_triggers(z, q->dml) : NULL);
     TRY(params_known(q));
+    select_items_blank(z);
     effects_of_query(p);
     TRY(collate_groups(z));
     FAILPOINT_ASSERT(FP_PLAN_QUERY);

@@ -1,6 +1,6 @@
 /* TypeName nodes to type oids and typmods, and small helpers over name lists. */
 #include "analyze/analyze.h"
-#include "analyze/rights.h"
+#include "analyze/type_usage.h"
 #include "spatial_refusal.h"
 #include "transaction_ids.h"
 
@@ -174,8 +174,8 @@ static struct status *find_type(struct analyzer *z, const PgQuery__TypeName *t, 
     if (d == NULL) {
         return unknown_type(z, t);
     }
-    if (schema != NULL && cast_runs_code(z->env, d)) {
-        TRY(at(z, rights_of_name(z, d->schema_id), t->location));
+    if (schema != NULL) {
+        TRY(at(z, rights_of_type(z, d), t->location));
     }
     query_types(z->q, d);
     *out = is_array ? type_array(type_desc_oid(d)) : type_desc_oid(d);

@@ -6,6 +6,7 @@
 #include "analyze/parse/parse_tree.h"
 #include "analyze/rights.h"
 #include "analyze/routine/routines.h"
+#include "analyze/type_usage.h"
 
 static struct status *use_schema(struct ddl *d, uint32_t id)
 {
@@ -38,7 +39,8 @@ struct status *permit_cast(struct ddl *d, PgQuery__Node **name, size_t n)
     const Sherd__V1__TypeDesc *t = n > 1 ? type_desc_named(&d->x->env, node_str(name[n - 2]),
                                                            node_str(name[n - 1]), &(bool){false})
                                          : NULL;
-    return t != NULL && cast_runs_code(&d->x->env, t) ? use_schema(d, t->schema_id) : NULL;
+    struct status *st = t != NULL ? use_schema(d, t->schema_id) : NULL;
+    return st == NULL || cast_runs_code(&d->x->env, t) ? st : type_usage_warn(&d->x->env, t, st);
 }
 
 struct status *permit_column_type(struct ddl *d, type_oid type, type_oid domain)

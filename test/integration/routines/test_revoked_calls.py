@@ -114,6 +114,10 @@ PLACES = {
         ("SELECT", "(SELECT id, sum(a # 0) AS x FROM t GROUP BY 1)"),
         ("SELECT", "(SELECT count(*) AS id, a # 0 AS x FROM t GROUP BY 2)"),
         ("SELECT", "(SELECT rank() OVER () AS id, a # 0 AS x FROM t)"),
+        ("SELECT", "(SELECT id, sum(a # 0) OVER (ORDER BY b) AS x FROM t)"),
+        ("SELECT", "(SELECT id, rank() OVER (ORDER BY a # 0) AS x FROM t)"),
+        ("SELECT", "(SELECT id, sum(random() + (a # 0)) OVER () AS x FROM t)"),
+        ("SELECT", "(SELECT sum(n) OVER () AS id, n + 1 AS x FROM (SELECT a # 0 AS n FROM t) i)"),
         ("SELECT", "(SELECT 1 AS id, (SELECT a # 0 FROM t) AS x)"),
         ("WITH w AS (SELECT FROM t WHERE secret(a) > 0) SELECT", "(SELECT (SELECT 1 FROM w) AS id, (SELECT 2 FROM w) AS x)"),
     ]]),
@@ -195,6 +199,40 @@ def compare(ours, theirs, place, use):
             yield not is_fine and report_difference(f"{name}: {got}, PostgreSQL {wanted}", got)
 
 
+def check_unread_never_runs(ours):
+    """The revoked operator gives 0 here, so a plan that ran it would divide by zero."""
+    expect(ours.define(TABLE) == "ok", "the definition")
+    query(ours.conn, "SET ROLE other")
+    for source in ["id, @ FROM t", "id, @ FROM t UNION ALL SELECT 2, @ FROM t WHERE b > 1", "count(*), sum(@) + 1 AS x, sum(@) FROM t",
+                   "max(a), max(a) + sum(@) FROM t GROUP BY ROLLUP (b) LIMIT 1", "id, json_object_agg(@, 1) FROM t GROUP BY 1",
+                   "b, array_agg(a ORDER BY @) FROM t GROUP BY 1", "DISTINCT ON (b) id, @ FROM t", "id, (SELECT @) FROM t",
+                   "rank() OVER (), lag(@) OVER (ORDER BY b) FROM t", "b, sum(sum(@)) OVER () FROM t GROUP BY 1",
+                   "id, count(*) FILTER (WHERE @ > 0) OVER () FROM t", "id, @ FROM t FOR UPDATE"]:
+        for reader in "SELECT n FROM (SELECT %s) s (n)", "WITH s (n) AS (SELECT %s) SELECT n FROM s":
+            sql = reader % source.replace("@", "1 / (a # 1)")
+            expect(ours.outcome(sql) == "ok" and query(ours.conn, sql) == [(1,)], sql)
+    query(ours.conn, "RESET ROLE")
+
+
+def check_hidden_types(ours):
+    """Only a statement that itself names a type of a schema without USAGE is warned, or refused if it is strict."""
+    query(ours.conn, """CREATE SCHEMA hidden; CREATE TYPE hidden.pair AS (x int); CREATE TYPE hidden.mood AS ENUM ('a');
+        CREATE TABLE h (m hidden.mood DEFAULT 'a'::hidden.mood CHECK (m = 'a'::hidden.mood)); ALTER TABLE h OWNER TO other;
+        CREATE INDEX ON h (m) WHERE m = 'a'::hidden.mood; CREATE FUNCTION hf() RETURNS hidden.mood RETURN 'a'::hidden.mood;
+        CREATE VIEW hv AS SELECT 'a'::hidden.mood; GRANT SELECT ON hv TO other""")
+    named = ["SELECT '(1)'::hidden.pair", "SELECT hidden.mood('a')", "ALTER TABLE h ADD c text DEFAULT 'a'::hidden.mood::text"]
+    stored = ["INSERT INTO h DEFAULT VALUES", "TABLE hv", "SELECT hf()", "ALTER TABLE h ADD r float8 DEFAULT random()",
+              "SELECT pg_get_viewdef('hv'), pg_get_functiondef('hf'::regproc), 'hidden.mood'::regtype",
+              "SELECT pg_get_expr(adbin, adrelid) FROM pg_attrdef", "SELECT pg_get_constraintdef(oid) FROM pg_constraint",
+              "SELECT pg_get_indexdef(indexrelid) FROM pg_index", "CREATE TABLE u (LIKE h INCLUDING ALL)"]
+    for sql in named + stored:
+        ours.conn.notices.clear()
+        if sql in named:
+            expect(ours.attempt("other", f"SET LOCAL sherd.strict_sql = on; {sql}") == "0A000", f"strict: {sql}")
+        expect(ours.attempt("other", sql) == "ok", sql)
+        expect(any("without USAGE" in n for n in ours.conn.notices) == (sql in named), f"{sql}: {ours.conn.notices}")
+
+
 def check_maintenance(ours):
     """Work that only moves or verifies stored values needs no EXECUTE."""
     expect(ours.define(TABLE + "ALTER TABLE t ADD g int GENERATED ALWAYS AS (abs(a)) STORED, ADD CHECK (a # 0 > 0);"
@@ -244,6 +282,8 @@ def main():
         expect(set(cached) == {"42501"}, f"cached plans: {cached}")
         differs = [x for pair in pairs if pair not in CACHED and (not names or names & set(pair)) for x in compare(ours, theirs, *pair)]
         check_cached_keys(ours)
+        check_unread_never_runs(ours)
+        check_hidden_types(ours)
         check_maintenance(ours)
         check_row_filter(ours)
         check_extension_defaults(ours)
