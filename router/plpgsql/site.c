@@ -10,6 +10,7 @@
 #include "base/mem.h"
 #include "plan/simplify.h"
 #include "router/trigger.h"
+#include "session/routine/rewrite_inserts.h"
 #include "session/routine/sealed.h"
 
 #include <stdlib.h>
@@ -562,7 +563,8 @@ static struct status *binding_make(struct pl_frame *fr, struct pl_site *site, bo
     pl_env(fr);
     struct binder *x = binder_create(fr, site, gives_values);
     struct status *st = plan_once(x, &looked_up);
-    st = session_catch_up(fr->f, fr->s, st, looked_up, &is_again);
+    st = inner_admit_inserts(fr->f, fr->s, st, x->b->plan, site->parsed, 0, &is_again);
+    st = st != NULL ? session_catch_up(fr->f, fr->s, st, looked_up, &is_again) : NULL;
     if (is_again) {
         pl_refresh(fr);
         x = binder_create(fr, site, gives_values);

@@ -1,6 +1,7 @@
 /* See txn_run.h. */
 #include "txn_run.h"
 
+#include "rewrite_watch.h"
 #include "txn_internal.h"
 
 #include "base/version.h"
@@ -89,7 +90,9 @@ struct status *txn_write_run(struct fiber *f, struct txn *t, struct arena *a,
     TRY(txn_may_grow(f, t, table_id, bytes, bytes));
     TRY(txn_snapshot(f, t));
     txn_note_written(t, table_id);
-    txn_notify_watches(t, table_id);
+    if (n > 0 && !txn_watch_admits(t, items[0].key)) {
+        txn_notify_watches(t, table_id);
+    }
     struct run_call c = {.t = t, .a = a, .items = items, .n = n};
     c.is_put = out_is_put;
     c.packed = ARENA_ARRAY(a, int, n + 1);

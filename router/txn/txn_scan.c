@@ -44,6 +44,7 @@
 #include "scan_offset.h"
 #include "sql/fragment_join.h"
 #include "sql/fragment_rows.h"
+#include "rewrite_watch.h"
 #include "txn_uses.h"
 
 #include <stdlib.h>
@@ -1106,6 +1107,10 @@ static struct op *scan_create(struct arena *a, struct txn *t, const struct fragm
     sc->op.close = scan_close;
     sc->t = t;
     sc->fr = *fragment;
+    txn_watch_read(t, fragment->table_id);
+    for (const struct fragment_join *j = fragment->joins; j != NULL; j = j->next) {
+        txn_watch_read(t, j->inner->table_id);
+    }
     txn_move_to_old_keys(t, a, &sc->fr);
     sc->is_ordered = is_ordered;
     sc->rows_left = fragment->nsort == 0 ? fragment->limit : -1;

@@ -2,6 +2,7 @@
 #include "txn_uses.h"
 
 #include "base/mem.h"
+#include "rewrite_watch.h"
 #include "txn_internal.h"
 
 /* Uses are sorted by id: a statement on a partitioned table may have thousands. */
@@ -97,4 +98,27 @@ void txn_notify_watches(struct txn *t, uint32_t table_id)
             w->command = t->command;
         }
     }
+}
+
+struct rewrite_watch *txn_next_watch(const struct txn *t, const struct rewrite_watch *inner)
+{
+    struct write_watch *w = inner != NULL ? inner->writes.outer : t->watch;
+    return w != NULL ? CONTAINER_OF(w, struct rewrite_watch, writes) : NULL;
+}
+
+void txn_watch_read(struct txn *t, uint32_t table_id)
+{
+    for (struct rewrite_watch *w = txn_next_watch(t, NULL); w != NULL; w = txn_next_watch(t, w)) {
+        w->is_read_after_insert |= w->has_inserts && w->writes.table_id == table_id;
+    }
+}
+
+bool txn_watch_admits(const struct txn *t, struct slice key)
+{
+    for (struct rewrite_watch *w = txn_next_watch(t, NULL); w != NULL; w = txn_next_watch(t, w)) {
+        if (w->has_inserts && key.len >= 8 && get_u32(key.data) == w->writes.table_id) {
+            return get_u32(key.data + 4) >= w->first_new_index;
+        }
+    }
+    return false;
 }

@@ -16,6 +16,7 @@
 #include "leased.h"
 #include "own_writes.h"
 #include "reserve.h"
+#include "rewrite_watch.h"
 #include "txn_quota.h"
 
 #include <stdlib.h>
@@ -609,17 +610,21 @@ static struct status *take_leading_locks(struct fiber *f, const struct write_cal
                                      : NULL;
 }
 
-/* Whether some op has done more than lock or test a key. */
-static bool changes_keys(const struct txn_write *ops, int nops, const struct txn_write_result *done)
+/* Reports the ops that have changed a key, and those that have found keys to be absent. */
+static void notify_watches(const struct write_call *c, int nops, const struct txn_write_result *done)
 {
-    for (int i = 0, k = 0; i < nops; i++) {
-        if (k < done->nskipped && done->skipped[k] == i) {
-            k++;
-        } else if (ops[i].kind <= SHERD__V1__OP_KIND__OP_DELETE) {
-            return true;
+    for (int i = 0, k = 0; c->t->watch != NULL && i < nops; i++) {
+        const struct txn_write *op = &c->ops[i];
+        bool is_skipped = k < done->nskipped && done->skipped[k] == i;
+        k += is_skipped;
+        if (op->kind == SHERD__V1__OP_KIND__OP_ABSENT ||
+            (op->kind == SHERD__V1__OP_KIND__OP_EXISTS && (is_skipped || (done->failed && done->conflict_op == i)))) {
+            txn_watch_read(c->t, get_u32(op->key.data));
+        } else if (op->kind <= SHERD__V1__OP_KIND__OP_DELETE && !is_skipped && !done->failed &&
+                   (op->kind == SHERD__V1__OP_KIND__OP_DELETE || !txn_watch_admits(c->t, op->key))) {
+            txn_notify_watches(c->t, c->table_id);
         }
     }
-    return false;
 }
 
 struct status *txn_write(struct fiber *f, struct txn *t, struct arena *a,
@@ -719,6 +724,7 @@ struct status *txn_write(struct fiber *f, struct txn *t, struct arena *a,
             return first;
         }
         if (out->failed) {
+            notify_watches(&c, nops, out);
             TRY(undo_call(f, t, before, nbefore, &c));
             return catch_up(f, t, c.refused_by);
         }
@@ -728,9 +734,7 @@ struct status *txn_write(struct fiber *f, struct txn *t, struct arena *a,
         }
     }
     qsort(out->skipped, (size_t)out->nskipped, sizeof(int), compare_int);
-    if (t->watch != NULL && changes_keys(ops, nops, out)) {
-        txn_notify_watches(t, table_id);
-    }
+    notify_watches(&c, nops, out);
     return NULL;
 }
 

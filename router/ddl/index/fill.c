@@ -72,6 +72,8 @@ static struct status *write_alone(struct fiber *f, struct load_lane *lane, struc
 {
     struct index_lane *l = CONTAINER_OF(lane, struct index_lane, lane);
     struct txn_write_result result;
+    /* A rewrite sets `own` midway if a function inserts rows. Others would wait for their locks forever. */
+    txn = l->filling->fill->own != NULL ? l->filling->fill->own : txn;
     TRY(load_write(f, lane, txn, a, entry_op(l, false), items, n, &result));
     return result.failed ? duplicate(l, a, &items[result.conflict_op]) : NULL;
 }

@@ -26,7 +26,7 @@
 #include "exec/write/row_trail.h"
 #include "schema/schema_log.h"
 #include "stats/known.h"
-#include "txn/txn_uses.h"
+#include "txn/rewrite_watch.h"
 
 #include "base/check.h"
 #include "base/scoped.h"
@@ -34,12 +34,16 @@
 
 struct rewrite {
     struct ddl *d;
-    const Sherd__V1__TableDesc *old, *fresh;
+    const Sherd__V1__TableDesc *old;
+    Sherd__V1__TableDesc *fresh;
     const struct new_value *values;
     int nvalues;
     uint64_t rows;      /* so far */
     bool counts_growth; /* The rows are written by other transactions, which have no quota. */
     struct rekeying rekeying;
+    struct fill *fill;
+    struct rewrite_watch watch;
+    struct slice old_form, new_form; /* The packed descriptors that functions have been shown. */
 };
 
 /* ---- values ---- */
@@ -168,12 +172,15 @@ static struct status *change_rows(void *ctx, struct arena *a, struct row_copy *r
     uint64_t before = w->counts_growth ? stored_size(a, w->old, rows, n) : 0;
     int watched = w->rekeying.trail != NULL ? n : 0;
     const struct slice *old_keys = keys_of(a, w->old, rows, watched);
-    struct write_watch watch = {.table_id = w->old->id}; /* A function's write would be lost. */
-    txn_watch_writes(w->d->x->txn, &watch);
+    txn_watch_writes(w->d->x->txn, &w->watch.writes); /* A write to the old rows would be lost. */
     struct status *computed = compute(w, a, rows, n);
     txn_end_watch(w->d->x->txn);
+    if (w->watch.is_read_after_insert) {
+        status_free(computed);
+        return altered_error(w->old);
+    }
     TRY(computed);
-    TRY(watch.is_written ? altered_error(w->old) : NULL);
+    TRY(w->watch.writes.is_written ? altered_error(w->old) : NULL);
     for (int r = 0; r < n; r++) {
         TRY(check_not_null(w->fresh, rows[r].values));
     }
@@ -312,12 +319,44 @@ static struct status *forget_statistics(struct ddl *d, const Sherd__V1__TableDes
     return NULL;
 }
 
+/* It asks the catalog, because an exception handler may have undone an earlier call. */
+static struct status *show_new_rows(struct rewrite *w)
+{
+    struct ddl *d = w->d;
+    SCOPED_ARENA(a);
+    ddl_refresh_catalog(d);
+    const Sherd__V1__TableDesc *shown = catalog_table_by_id(d->catalog, w->old->id);
+    if (shown == NULL) {
+        return altered_error(w->old);
+    }
+    struct slice form = pb_pack_in(shown, a);
+    if (!slice_eq(form, w->old_form)) {
+        return slice_eq(form, w->new_form) ? NULL : altered_error(w->old);
+    }
+    TRY(move_references(d, shown, w->fresh));
+    TRY(commit_table(d, w->fresh));
+    w->new_form = pb_pack_in(table_now(d, w->old->id), d->a);
+    return NULL;
+}
+
+static struct status *admit_inserts(struct fiber *f, struct rewrite_watch *watch)
+{
+    struct rewrite *w = CONTAINER_OF(watch, struct rewrite, watch);
+    struct fiber *outer = w->d->f;
+    watch->has_inserts = w->d->has_rows = true;
+    w->fill->own = w->d->x->txn;
+    w->d->f = f;
+    struct status *st = show_new_rows(w);
+    w->d->f = outer;
+    return st;
+}
+
 /* Users' functions may read the table while it is filled. Until that ends, the transaction's catalog
  * therefore points to the old rows, in which new columns are NULL. */
-static struct status *fill_showing_old_rows(struct ddl *d, const struct fill *fill, Sherd__V1__TableDesc *fresh)
+static struct status *fill_showing_old_rows(struct ddl *d, struct rewrite *w)
 {
-    Sherd__V1__TableDesc *shown = NULL;
-    TRY(copy_table(d, fill->from, &shown));
+    Sherd__V1__TableDesc *shown = NULL, *fresh = w->fresh;
+    TRY(copy_table(d, w->old, &shown));
     shown->version = fresh->version;
     shown->next_index_id = fresh->next_index_id;
     for (size_t i = shown->n_columns; i < fresh->n_columns; i++) {
@@ -325,15 +364,9 @@ static struct status *fill_showing_old_rows(struct ddl *d, const struct fill *fi
     }
     TRY(move_references(d, fresh, shown));
     TRY(commit_table(d, shown));
-    struct slice before = pb_pack_in(table_now(d, fresh->id), d->a);
-    TRY(fill_indexes(d, fill));
-    ddl_refresh_catalog(d);
-    const Sherd__V1__TableDesc *after = catalog_table_by_id(d->catalog, fresh->id);
-    if (after == NULL || !slice_eq(before, pb_pack_in(after, d->a))) {
-        return altered_error(fresh);
-    }
-    TRY(move_references(d, shown, fresh));
-    return commit_table(d, fresh);
+    w->old_form = pb_pack_in(table_now(d, fresh->id), d->a);
+    TRY(fill_indexes(d, w->fill));
+    return show_new_rows(w);
 }
 
 struct status *rewrite_table(struct ddl *d, const Sherd__V1__TableDesc *t,
@@ -366,13 +399,19 @@ struct status *rewrite_table(struct ddl *d, const Sherd__V1__TableDesc *t,
         fill.own = d->x->txn;
         d->has_rows = true;
     }
-    w.counts_growth = n > 0 && fill.own == NULL && txn_has_quota(d->x->txn);
+    bool is_apart = fill.own == NULL;
+    w.fill = &fill;
+    w.watch = (struct rewrite_watch){.writes.table_id = t->id,
+                                     .first_new_index = fresh->indexes[0]->index_id,
+                                     .admit_inserts = admit_inserts};
+    w.new_form = pb_pack_in(table_now(d, t->id), d->a);
+    w.counts_growth = n > 0 && is_apart && txn_has_quota(d->x->txn);
     d->repeats_index_calls = keeps_values;
-    struct status *filled = calls_routine ? fill_showing_old_rows(d, &fill, fresh) : fill_indexes(d, &fill);
+    struct status *filled = calls_routine ? fill_showing_old_rows(d, &w) : fill_indexes(d, &fill);
     d->repeats_index_calls = false;
     TRY(filled);
     TRY(row_trail_end_rekeying(&w.rekeying));
-    return fill.own == NULL ? schema_settle(d->f, d->schema) : NULL;
+    return is_apart ? schema_settle(d->f, d->schema) : NULL;
 }
 
 void rekey_descriptor(struct ddl *d, Sherd__V1__TableDesc *t, Sherd__V1__IndexDesc *pk)

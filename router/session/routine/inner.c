@@ -1,6 +1,7 @@
 /* Calls, inner statements and blocks with exception handlers: see inner.h. */
 #include "inner.h"
 
+#include "rewrite_inserts.h"
 #include "routine_frame.h"
 #include "session/answer.h"
 #include "session/custom_plan.h"
@@ -10,6 +11,7 @@
 #include "exec/write/write_buffer.h"
 #include "session/retry/declared.h"
 #include "session/savepoint.h"
+#include "txn/rewrite_watch.h"
 #include "txn/runs.h"
 
 #include "analyze/routine/index_code.h"
@@ -208,6 +210,49 @@ struct status *inner_run(struct fiber *f, struct session *s, const struct inner_
     return status_is(st, STATUS_MOVED) ? execute_changed_table(st) : st;
 }
 
+/* ---- inserts into a table that is being rewritten ---- */
+
+static bool is_plain_insert(const PgQuery__Node *n)
+{
+    const PgQuery__WithClause *with =
+        n->node_case == PG_QUERY__NODE__NODE_SELECT_STMT ? n->select_stmt->with_clause : NULL;
+    bool is = n->node_case == PG_QUERY__NODE__NODE_INSERT_STMT &&
+              n->insert_stmt->on_conflict_clause == NULL;
+    for (size_t i = 0; with != NULL && i < with->n_ctes; i++) {
+        is |= is_plain_insert(with->ctes[i]->common_table_expr->ctequery);
+    }
+    return is;
+}
+
+static bool writes_table(const struct plan *plan, uint32_t table_id)
+{
+    const struct plan_dep *deps = NULL;
+    bool writes = false;
+    for (int i = plan_deps(plan, &deps) - 1; i >= 0; i--) {
+        writes |= deps[i].id == table_id && deps[i].mode >= TABLE_ROW_EXCLUSIVE;
+    }
+    return writes;
+}
+
+struct status *inner_admit_inserts(struct fiber *f, struct session *s, struct status *st,
+                                   const struct plan *plan, const struct parsed *parsed, int index,
+                                   bool *out_again)
+{
+    struct rewrite_watch *w = s->txn != NULL ? txn_next_watch(s->txn, NULL) : NULL;
+    if (w == NULL || !is_plain_insert(parsed_node(parsed, index)) ||
+        (st != NULL && st->code != STATUS_INVALID && st->code != STATUS_NOT_FOUND)) {
+        return st;
+    }
+    bool has_failed = status_consume(st); /* Its values may fit only the new column types. */
+    for (; w != NULL; w = txn_next_watch(s->txn, w)) {
+        if (has_failed || writes_table(plan, w->writes.table_id)) {
+            TRY(w->admit_inserts(f, w));
+            *out_again = true;
+        }
+    }
+    return NULL;
+}
+
 /* ---- plans that the code keeps ---- */
 
 struct status *inner_plan_text(struct fiber *f, struct session *s, const struct inner_statement *q,
@@ -221,6 +266,13 @@ struct status *inner_plan_text(struct fiber *f, struct session *s, const struct 
     s->variables = q->variables;
     struct status *st =
         session_plan(f, s, q->cache_key, &parsed, q->index, q->types, q->nparams, &plan);
+    bool is_again = false;
+    st = inner_admit_inserts(f, s, st, plan, parsed, q->index, &is_again);
+    if (st == NULL && is_again) {
+        plan_unref(plan);
+        plan = NULL;
+        st = session_plan(f, s, q->cache_key, &parsed, q->index, q->types, q->nparams, &plan);
+    }
     int wanted = st == NULL ? plan_params(plan, &types) : 0;
     if (wanted > q->nparams) {
         st = status_sql(INVALID, "42P02", "there is no parameter $%d", wanted);

@@ -146,8 +146,16 @@ def outcomes(conn, cases):
 
 
 def check_rewrites(conn):
-    """A function in USING may do anything to its table that leaves it as it is."""
-    refused = ("UPDATE r SET v = 0", "DELETE FROM r WHERE id = 2", "INSERT INTO r VALUES (k + 10)",
+    """A function in USING may insert into its table, or do anything that leaves it as it is."""
+    insert = "INSERT INTO r VALUES (k + 10, 'new')"
+    inserting = (insert, f"IF k = 1 THEN PERFORM sum(v) FROM r; END IF; {insert}", f"{insert}; INSERT INTO log VALUES (k + 10)",
+                 "EXECUTE 'INSERT INTO r VALUES ($1, $2)' USING k + 10, 'new'",
+                 f"WITH i AS ({insert} RETURNING id) SELECT id - 10 INTO k FROM i",
+                 f"BEGIN {insert}; RAISE 'undo'; EXCEPTION WHEN raise_exception THEN END; {insert}")
+    refused = ("UPDATE r SET v = 0", "DELETE FROM r WHERE id = 2", f"PERFORM FROM r; {insert}",
+               f"{insert}; DELETE FROM r WHERE id = 2", f"{insert}; INSERT INTO log VALUES (k)", f"{insert}; CREATE INDEX ON r (v)",
+               f"{insert}; INSERT INTO r VALUES (2) ON CONFLICT (id) DO UPDATE SET v = 0",
+               "INSERT INTO r SELECT k + 10, count(*) FROM r",
                "INSERT INTO r VALUES (1), (9) ON CONFLICT DO NOTHING", "CREATE INDEX ON r (v)", "TRUNCATE r, log",
                "UPDATE r SET v = 0; BEGIN DELETE FROM r; RAISE 'undo'; EXCEPTION WHEN raise_exception THEN END")
     allowed = ("UPDATE r SET v = 0 WHERE id = 9", "DELETE FROM r WHERE v < 0", "INSERT INTO r VALUES (1) ON CONFLICT DO NOTHING",
@@ -155,6 +163,10 @@ def check_rewrites(conn):
                "BEGIN DELETE FROM r; RAISE 'undo'; EXCEPTION WHEN raise_exception THEN END")
     rows = "; INSERT INTO r VALUES (1, 1), (2, 2)"
     cases = [(rows, body, "55006") for body in refused] + [(rows, body, [(1, "-1"), (2, "-2")]) for body in allowed] + [
+        *((rows, body, [(1, "-1"), (2, "-2"), (11, "new"), (12, "new")]) for body in inserting),
+        (rows, "INSERT INTO r VALUES (k + 1)", "23505"),
+        (rows + "; CREATE UNIQUE INDEX ON r (v)", "INSERT INTO r VALUES (k + 10, -k)", "23505"),
+        ("; INSERT INTO r SELECT generate_series(1, 2000)", "IF k = 1 THEN INSERT INTO r VALUES (1500); END IF", "23505"),
         ("", "TRUNCATE r", []),
         ("PARTITION BY LIST (id); CREATE TABLE r1 PARTITION OF r DEFAULT" + rows, "PERFORM FROM r", "55006"),
         ("; CREATE TABLE r1 () INHERITS (r); INSERT INTO r1 VALUES (1, 1)", "PERFORM FROM r", "55006")]
