@@ -170,11 +170,12 @@ def indexes_keep_their_comparisons_until_reindex(w):
 # Up to release 0.10, these conditions were false for the row below.
 PATTERNS = (r"u ~ '^(?i:[\x4e00-\x9fff])'", r"c !~ '\w'", "casefold(c) = c",
             r"""JSON_EXISTS(j, '$ ? (@ like_regex "^(?i:[\\x4e00-\\x9fff])")')""")
+UNCHANGED = r"c ~ '^a+' AND u ~ '[\x20-\x7e]' AND u !~ '[\u0300-\u036f]' AND u ~ ANY (ARRAY['a', 'b'])"
 
 
 def create_pattern_indexes(w):
     w.rows('CREATE TABLE matched (id int PRIMARY KEY, u text, c text COLLATE "C", j jsonb)')
-    w.rows("""INSERT INTO matched VALUES (1, '中É', '中É', '"中"'); CREATE INDEX plain_pattern ON matched (u) WHERE c ~ '^a+'""")
+    w.rows(f"""INSERT INTO matched VALUES (1, '中É', '中É', '"中"'); CREATE INDEX plain_pattern ON matched (u) WHERE {UNCHANGED}""")
     for i, condition in enumerate(PATTERNS):
         w.rows(f"CREATE UNIQUE INDEX pattern_{i} ON matched (u) WHERE {condition}")
         same(w.rows(f"SELECT id FROM matched WHERE {condition}"), [("1",)])
@@ -183,7 +184,7 @@ def create_pattern_indexes(w):
 def indexes_keep_their_patterns_until_reindex(w):
     copy = "INSERT INTO matched SELECT 2, u, c, j FROM matched"
     w.rows("SET enable_seqscan = off")
-    expect("plain_pattern" in str(w.rows("EXPLAIN SELECT id FROM matched WHERE u = 'a' AND c ~ '^a+'")), "an index is lost")
+    expect("plain_pattern" in str(w.rows(f"EXPLAIN SELECT id FROM matched WHERE u = 'a' AND {UNCHANGED}")), "an index is lost")
     same({(kind, b"compares by" in body) for kind, body in w.query(copy) if kind in b"NE"}, {(b"N", True)})
     w.rows("DELETE FROM matched WHERE id = 2")
     for i, condition in enumerate(PATTERNS):
