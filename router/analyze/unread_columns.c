@@ -386,15 +386,20 @@ void select_items_blank(struct analyzer *z)
         return;
     }
     need_rights(z, items, true);
+    bool blanks_any = false;
+    for (const struct select_item *item = items; item != NULL; item = item->next) {
+        blanks_any |= item->is_unread && has_restricted_operator(z->env, item);
+    }
     /* An item that is only an aggregate comes last, because others may share that. */
-    for (int round = 0; round < 2; round++) {
+    for (int round = 0; blanks_any && round < 2; round++) {
         for (const struct select_item *item = items; item != NULL; item = item->next) {
             const struct select_item *whole = item;
             while (whole->outer != NULL && whole->outer->is_unread) {
                 whole = whole->outer;
             }
+            bool may_fail_on_null = item->ninputs > 0 && !item->is_column;
             if (item->is_unread && whole->is_column == (round == 1) &&
-                has_restricted_operator(z->env, item)) {
+                (may_fail_on_null || has_restricted_operator(z->env, item))) {
                 blank_var(&(struct blanking){z->a, whole}, whole->var);
             }
         }

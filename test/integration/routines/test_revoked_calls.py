@@ -207,7 +207,8 @@ def check_unread_never_runs(ours):
                    "max(a), max(a) + sum(@) FROM t GROUP BY ROLLUP (b) LIMIT 1", "id, json_object_agg(@, 1) FROM t GROUP BY 1",
                    "b, array_agg(a ORDER BY @) FROM t GROUP BY 1", "DISTINCT ON (b) id, @ FROM t", "id, (SELECT @) FROM t",
                    "rank() OVER (), lag(@) OVER (ORDER BY b) FROM t", "b, sum(sum(@)) OVER () FROM t GROUP BY 1",
-                   "id, count(*) FILTER (WHERE @ > 0) OVER () FROM t", "id, @ FROM t FOR UPDATE"]:
+                   "id, count(*) FILTER (WHERE @ > 0) OVER () FROM t", "id, @ FROM t FOR UPDATE",
+                   "id, 1 / coalesce(z, 0) FROM (SELECT id, @ AS z FROM t) i UNION ALL SELECT 2, a FROM t WHERE b > 1"]:
         for reader in "SELECT n FROM (SELECT %s) s (n)", "WITH s (n) AS (SELECT %s) SELECT n FROM s":
             sql = reader % source.replace("@", "1 / (a # 1)")
             expect(ours.outcome(sql) == "ok" and query(ours.conn, sql) == [(1,)], sql)
