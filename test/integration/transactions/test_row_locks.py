@@ -678,9 +678,9 @@ def late_contact(c):
 
 def refused_first_request(c):
     """A first request that a split has turned away holds no lock, so the locks taken after it can outlast a crash."""
-    divided, t = Table(c, "refusing"), Table(c, "afterwards")
+    divided, t = Table(c, "turning_away"), Table(c, "afterwards")
     holders = []
-    for row, sql in enumerate((divided.lock(30), "UPDATE refusing SET v = v + 1 WHERE id = 31")):
+    for row, sql in enumerate((divided.lock(30), "UPDATE turning_away SET v = v + 1 WHERE id = 31")):
         rival, holder = divided.begin(divided.lock(30 + row)), divided.begin()
         holders.append((rival, holder, divided.wait(holder, sql)))
     divided.split()
