@@ -15,7 +15,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[3]
 ARCHIVES = {"leveldb": "pool/main/l/leveldb", "pg_query": "pool/main/libp/libpg-query"}
 PACK = """import pathlib, sys, library_sources, notices
 packages = [notices.package_from(f"{name} 0 {name}", pathlib.Path("/")) for name in ("libgmp10", "libyaml-0-2")]
-library_sources.pack(packages, pathlib.Path(sys.argv[1]))"""
+library_sources.pack(packages, [pathlib.Path("notices.py")], pathlib.Path(sys.argv[1]))"""
 
 
 def run(folder, *command, code=0, sources="", **variables):
@@ -66,6 +66,7 @@ def the_sources_of_the_installed_versions_are_packed(folder):
         expect(words in said and (folder / "sources.tar").exists() == (version == installed), said)
     with tarfile.open(folder / "sources.tar") as archive:
         expect(archive.extractfile("sources/gmp.dsc").read() == b"source", str(archive.getnames()))
+        expect("sources/notices.py" in archive.getnames(), f"the further source is not in {archive.getnames()}")
 
 
 if __name__ == "__main__":
