@@ -436,8 +436,8 @@ static struct status *confine_statistics(struct ddl *d, struct change_list *io)
     for (uint32_t i = 0; i < count && st == NULL; i++) {
         Sherd__V1__MetaChange x = change_list_at(io, i);
         if (puts_under(&x, "table/") || puts_under(&x, "access/")) {
-            st = catalog_overlay_defer(d->f, next,
-                                       &(Sherd__V1__MetaPut){.key = x.key, .value = x.value});
+            Sherd__V1__MetaPut put = {.key = x.key, .value = x.value};
+            st = catalog_overlay_defer(d->f, next, &put);
         }
     }
     for (uint32_t i = 0; i < count && st == NULL; i++) {
