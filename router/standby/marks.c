@@ -391,8 +391,8 @@ static struct status *put_waiting(struct ddl *d, const struct site_run *run,
     TRY(change_list_join(&all, changes));
     TRY(change_list_condense(d->f, &all));
     if (bug_on(BUG_STANDBY_WIPE_EARLY)) {
-        Sherd__V1__StandbyCatalog wipes = {.wipes = all.wipes.v, .n_wipes = (size_t)all.wipes.n};
-        TRY(publish_wipes_at_once(d, &wipes));
+        Sherd__V1__StandbyCatalog early = {.wipes = all.wipes.v, .n_wipes = (size_t)all.wipes.n};
+        TRY(publish_wipes_at_once(d, &early));
     }
     while (!is_empty(&rest)) {
         struct slice part;
