@@ -361,6 +361,10 @@ def full_and_new_ballast():
         await_that(ballast.exists, "the ballast is back")
         query(conn, "CREATE EXTENSION pgcrypto; CREATE TABLE t AS SELECT gen_random_bytes(1000) FROM generate_series(1, 16000)")
         query(conn, "VACUUM FULL")
+        # A node that runs low rewrites its Raft log. After the restart, that would use up the space offered to the ballast.
+        disk.fill(1 << 20)
+        await_that(lambda: s.metric("sherd_low_on_space"), "the server is low on space")
+        query(conn, "VACUUM FULL")
         expect(s.stop() == 0, s.text())
         ballast.unlink()
         disk.fill(8 << 20)
