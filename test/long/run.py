@@ -37,9 +37,18 @@ def check_out(commit):
         (WORK / "shared").symlink_to(ROOT.parent / "shared")
 
 
+def tested_commit(name):
+    """A commit that only records results does not make a new candidate."""
+    return git("log", "-1", "--format=%H", name, "--", ".", f":!{RESULTS}")[:10]
+
+
 class Round:
-    def __init__(self, commit):
+    def __init__(self, commit, since):
         self.commit = commit
+        self.since = since
+        self.counted = {since, *(line[:10] for line in git("rev-list", "--ancestry-path", f"{since}..{commit}").split())}
+        if commit not in self.counted:
+            sys.exit(f"--since must name a commit that {commit} descends from, and {since} is none.")
         self.pieces = parse_table(git("show", f"{commit}:{TABLE}"))
         self.results = read_results(self.pieces)
         self.cores = int(os.environ.get("SHERD_TEST_CORES") or len(os.sched_getaffinity(0)))
@@ -48,7 +57,7 @@ class Round:
 
     def has_passed(self, piece):
         result = self.results[piece.name]
-        return result.verdict == PASSED and result.commit == self.commit
+        return result.verdict == PASSED and result.commit in self.counted
 
     def in_order(self):
         """Failed pieces, then those that belong in every run, then those that have waited longest."""
@@ -111,7 +120,8 @@ class Round:
     def summary(self):
         left = [piece for piece in self.pieces.values() if not self.has_passed(piece)]
         minutes = sum(self.expected_seconds(piece) * min(piece.cores / self.cores, 1) for piece in left) / 60
-        return (f"{len(self.pieces) - len(left)} of {len(self.pieces)} pieces have passed on {self.commit}." +
+        commits = self.commit if self.since == self.commit else f"commits from {self.since} to {self.commit}"
+        return (f"{len(self.pieces) - len(left)} of {len(self.pieces)} pieces have passed on {commits}." +
                 (f" The others need about {minutes:.0f} minutes." if left else ""))
 
 
@@ -121,11 +131,11 @@ def main():
     parser.add_argument("-R", "--tests-regex", metavar="PATTERN", default="", help="only the pieces whose names match")
     parser.add_argument("-E", "--exclude-regex", metavar="PATTERN", default="^$", help="leave out the pieces whose names match")
     parser.add_argument("--commit", default="HEAD", help="the commit to test; the default is HEAD")
+    parser.add_argument("--since", metavar="CANDIDATE", help="also count the passes on this earlier commit and on those after it")
     parser.add_argument("-N", "--list", action="store_true", help="list the chosen pieces in their order, and run none")
     args = parser.parse_args()
     deadline = time.monotonic() + args.minutes * 60
-    # A commit that only records results does not make a new candidate.
-    tests = Round(git("log", "-1", "--format=%H", args.commit, "--", ".", f":!{RESULTS}")[:10])
+    tests = Round(tested_commit(args.commit), tested_commit(args.since or args.commit))
 
     def matches(pattern, piece):
         try:

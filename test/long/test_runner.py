@@ -49,6 +49,16 @@ class Runner(unittest.TestCase):
         self.assertEqual(self.run_pieces(0), [])
         self.assertEqual(self.run_pieces(1, "--minutes", "0.1"), [])
 
+    def test_a_round_goes_on_after_a_fix(self):
+        self.start(*(f"{name} 9 alone - - echo {name} >>$T" for name in ("before", "candidate", "fix")))
+        for name in "before", "candidate", "fix":
+            self.run_pieces(0, "-R", name)
+            (self.root / name).touch()
+            self.commit()
+        self.assertEqual(self.run_pieces(0, "--since", "HEAD~2"), ["before"])
+        self.assertEqual(self.run_pieces(1, "--since", "HEAD", "--commit", "HEAD~1"), [])
+        self.assertEqual(self.run_pieces(0), ["candidate", "fix"])
+
     def test_seeds_are_fresh_until_a_batch_fails(self):
         self.start(f"seeds 600 1 - 10 echo $SEED >>$T; [ $SEED -lt {FIRST_SEED + 20} ]")
         self.assertEqual(self.run_pieces(1), [str(FIRST_SEED + n) for n in (0, 10, 20)])
