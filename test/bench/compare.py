@@ -182,7 +182,8 @@ def main():
     ap.add_argument("--seconds", type=int, default=2)
     ap.add_argument("--rounds", type=int, default=7)
     ap.add_argument("--scale", type=int, default=10)
-    ap.add_argument("--only", default="", help="parts of the names of rows; also: large, elsewhere, follow, schema, commit, deadlock")
+    ap.add_argument("--only", default="", help="parts of the names of rows, separated by commas without a space; $ is the end of a name; "
+                    "also: large, elsewhere, follow, schema, commit, deadlock")
     ap.add_argument("--against", metavar="DIRECTORY", help="binaries of another build of sherd, in place of PostgreSQL")
     a = ap.parse_args()
     slower = []
@@ -207,7 +208,7 @@ def main():
         loads.update({name + FAR: args for name, args in loads.items() if not a.against and ("read_only" in name or "both" in name)})
 
         def is_wanted(name):
-            return not a.only or any(o in name for o in a.only.split(","))
+            return not a.only or any(o in name + "$" for o in re.split(",(?! )", a.only))
 
         placed = {k: v for k, v in loads.items() if "TPC-B" in k or "point read" in k}
         loads = {k: v for k, v in loads.items() if is_wanted(k)}

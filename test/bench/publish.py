@@ -9,6 +9,7 @@ import os
 import pathlib
 import re
 import shlex
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -20,23 +21,18 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 PAGE = ROOT / "docs/reference/benchmarks.md"
 # The name in the page's markers, and the command. Each names its sizes, because the page shows it in place of a description.
 SECTIONS = {
-    "zones": "zones.py small:1 large:1 grown:1 tracker:1 grown:2 --rounds 3 --seconds 2 --settle 15",
-    "databases": "databases.py --settle 150 --rounds 3 --seconds 4",
-    "transactions": "compare.py --only TPC-B,oltp_read_write --rounds 3 --seconds 2",
-    "tpcc": "tpcc.py --procedures --warehouses 4 --scale 0.2 --rounds 3 --seconds 1",
-    "elsewhere": "compare.py --only elsewhere --rounds 3 --seconds 1",
-    "reports": "reports.py tpch logs --scale 0.3 --rounds 3 --seconds 2",
-    "scattered": "scattered.py --seconds 2",
-    "size": "size.py --only inserts,cold,statements --scale 0.1 --rounds 3 --seconds 1",
-    "scans": "size.py --only scans --scale 1 --seconds 5",
-    "tenants": "tenants.py --rounds 3 --seconds 1",
-    "overload": "overload.py --without 'long reports' --rounds 3 --seconds 2",
-    "sessions": "sessions.py --rounds 3 --seconds 1",
-    "functions": "functions.py --rows 10000 --slowest 3",
-    "branches": "branches.py --large-mb 300 --scale 5 --changed-rows 200 --rounds 5 --seconds 1",
-    "quorum": "quorum_reads.py --rounds 5 --seconds 0.25",
-    "shortcuts": "shortcuts.py --rounds 3 --seconds 1 --some-signs",
+    "zones": "zones.py small:1 grown:1 tracker:1 grown:2 --settle 15",
+    "databases": "databases.py --settle 150",
+    "transactions": "compare.py --only 'TPC-B,oltp_read_write, 32 threads$'",
+    "reports": "reports.py tpch logs --scale 0.3 --parts steady,writers",
+    "scattered": "scattered.py --without 'eight shards' GIN",
+    "size": "size.py --only cold,warm --scale 0.1",
+    "quorum": "quorum_reads.py",
 }
+ROUNDS = "--rounds 3 --seconds 10"  # Every command ends with this.
+# What sections need besides the product and the tests' packages: programs on the path, and files relative to the server's folder.
+PROGRAMS = {"transactions": "sysbench", "reports": "duckdb"}
+BUILT_FILES = {"zones": "zone_links", "databases": "../lib/libslow_cores.so"}
 
 
 def around(name: str) -> tuple[str, str]:
@@ -45,6 +41,21 @@ def around(name: str) -> tuple[str, str]:
     if found is None:
         sys.exit(f"{PAGE} lacks the markers <!-- begin {name} --> and <!-- end {name} -->.")
     return found[1], found[2]
+
+
+def check_setup(names: list[str], binaries: str) -> None:
+    """Ends the run before it has cost time, if something is missing."""
+    if os.geteuid() != 0:
+        sys.exit("Run this as root: it makes network namespaces, and starts PostgreSQL as the user postgres.")
+    for file in "sherdd", *(BUILT_FILES[name] for name in names if name in BUILT_FILES):
+        if not pathlib.Path(binaries, file).exists():
+            sys.exit(f"{binaries}/{file} is missing. Run SHERD_BUILD_ALL=1 scripts/build.sh.")
+    # With link-time optimization, GCC gives this suffix to the symbols of some static functions.
+    if b".lto_priv." not in pathlib.Path(binaries, "sherdd").read_bytes():
+        sys.exit(f"{binaries}/sherdd was linked without link-time optimization, or is stripped. Run SHERD_BUILD_ALL=1 scripts/build.sh.")
+    for name in names:
+        if name in PROGRAMS and not shutil.which(PROGRAMS[name]):
+            sys.exit(f"The section {name} needs {PROGRAMS[name]} on the path. See test/bench/README.md.")
 
 
 def describe(binaries: str) -> str:
@@ -56,7 +67,7 @@ def describe(binaries: str) -> str:
 
 
 def publish(name: str, binaries: str, setup: str) -> bool:
-    command, begin = f"test/bench/{SECTIONS[name]}", time.monotonic()
+    command, begin = f"test/bench/{SECTIONS[name]} {ROUNDS}", time.monotonic()
     print(f"\n== {name}: {command}", flush=True)
     with tempfile.NamedTemporaryFile("r", encoding="utf-8") as file:
         environment = {**os.environ, "SHERD_BIN": binaries, FILE_VARIABLE: file.name}
@@ -81,6 +92,7 @@ def main() -> None:
             parser.error(f"there is no section {name}")
         around(name)  # A missing marker ends the run before it has cost time.
     binaries = os.path.abspath(os.environ.get("SHERD_BIN", ROOT / "build/release/bin"))
+    check_setup(names, binaries)
     setup = describe(binaries)
     if failed := [name for name in names if not publish(name, binaries, setup)]:
         sys.exit(f"These sections have failed, and keep their old tables: {' '.join(failed)}")

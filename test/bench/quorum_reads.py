@@ -2,20 +2,24 @@
 """What raft.quorum_reads costs: two clusters of three nodes side by side, one with the key, in alternating rounds.
 
 One client runs each statement at the node that leads the table's shard, and at another. It prints the median latency.
+Within a round, the statements and the clusters take turns of a quarter of a second.
 """
 import argparse
+import collections
 import contextlib
+import itertools
 import os
 import statistics
 import time
 from unittest import mock
 
-from systems import in_turn, spread_text
+from systems import in_turn, repetitions, spread_text
 from table import Table
 
 from cluster import Cluster, query
 
 STATEMENTS = {"read": "SELECT v FROM t WHERE id = 1", "update": "UPDATE t SET v = v + 1 WHERE id = 1"}
+TURN_SECONDS = 0.25
 
 
 def start(stack, value):
@@ -39,20 +43,21 @@ def latencies(conn, sql, seconds):
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--rounds", type=int, default=5)
-    parser.add_argument("--seconds", type=float, default=1)
+    parser.add_argument("--rounds", type=int, default=3)
+    parser.add_argument("--seconds", type=float, default=10, help="of each round")
     a = parser.parse_args()
     table = Table("statement on one row", "without the key, µs", "with it", "ratio")
     with contextlib.ExitStack() as stack:
         clusters = {value: start(stack, value) for value in ("false", "true")}
-        for name, sql in STATEMENTS.items():
-            for place in clusters["true"]:
-                found = {value: [] for value in clusters}
-                for number in range(a.rounds):
-                    for value in in_turn(list(clusters), number):
-                        found[value].append(statistics.median(latencies(clusters[value][place], sql, a.seconds)) * 1e6)
-                table.add(f"{name} at {place}", *(f"{statistics.median(us):,.0f}" for us in found.values()),
-                          spread_text(found["true"], found["false"]))
+        rows, counter = list(itertools.product(STATEMENTS, clusters["true"])), itertools.count()
+        rounds = [collections.defaultdict(list) for _ in range(a.rounds)]
+        for found in rounds:
+            for turn in repetitions(a.seconds, counter):
+                for (name, place), value in itertools.product(rows, in_turn(list(clusters), turn)):
+                    found[name, place, value] += latencies(clusters[value][place], STATEMENTS[name], TURN_SECONDS)
+        for name, place in rows:
+            off, on = ([statistics.median(found[name, place, value]) * 1e6 for found in rounds] for value in clusters)
+            table.add(f"{name} at {place}", *(f"{statistics.median(us):,.0f}" for us in (off, on)), spread_text(on, off))
 
 
 if __name__ == "__main__":

@@ -18,7 +18,9 @@ The parts are:
 The exit status is 1 if a query fails, if the cache is not used or changes a result, or if DuckDB returns another number of rows.
 """
 import argparse
+import collections
 import contextlib
+import itertools
 import math
 import os
 import pathlib
@@ -29,7 +31,7 @@ import tempfile
 from collections.abc import Callable
 
 from reports_rig import DuckDB, QueryFailed, Run, Sherd, Workload, Writer
-from systems import await_quiet, in_turn, run, sh, spread_text
+from systems import await_quiet, in_turn, repetitions, run, sh, spread_text
 from table import Table, number
 
 PARTS = ("steady", "indexes", "writers", "first", "pgbench")
@@ -38,6 +40,10 @@ PGBENCH_REPORTS = ["SELECT bid, sum(abalance), max(aid) FROM pgbench_accounts GR
                    "SELECT bid, sum(tbalance), max(tid) FROM pgbench_tellers GROUP BY 1",
                    "SELECT sum(bbalance), max(bid) FROM pgbench_branches"]
 Medians = dict[str, Run]  # by query
+
+
+def median_run(runs: list[Run]) -> Run:
+    return Run(statistics.median(r.seconds for r in runs), statistics.median(r.cpu for r in runs), [])
 
 
 class Bench:
@@ -71,15 +77,16 @@ class Bench:
         return self.sherd.run(self.queries[name], "off")
 
     def rounds(self, *systems: Callable[[str], Run], only: list[str] | None = None) -> list[Medians]:
-        medians: list[Medians] = [{} for _ in systems]
-        for name in only or self.queries:
-            runs: list[list[Run]] = [[] for _ in systems]
-            for turn in range(self.options.rounds):
-                for i in in_turn(range(len(systems)), turn):
-                    runs[i].append(systems[i](name))
-            for of_system, done in zip(medians, runs):
-                of_system[name] = Run(statistics.median(r.seconds for r in done), statistics.median(r.cpu for r in done), [])
-        return medians
+        """Each round repeats all queries for --seconds, and the systems take turns at each query."""
+        names, counter, medians = only or self.queries, itertools.count(), collections.defaultdict(list)
+        for _ in range(self.options.rounds):
+            runs = collections.defaultdict(list)
+            for turn in repetitions(self.options.seconds, counter):
+                for name, system in itertools.product(names, in_turn(systems, turn)):
+                    runs[system, name].append(system(name))
+            for key, done in runs.items():
+                medians[key].append(median_run(done))
+        return [{name: median_run(medians[system, name]) for name in names} for system in systems]
 
     def show(self, title: str, columns: dict[str, Medians]) -> None:
         print(f"\n{self.workload.name}, {title}: milliseconds, and in brackets those of CPU")
@@ -198,7 +205,7 @@ def main() -> int:
     parser.add_argument("--parts", type=lambda text: text.split(","), default=PARTS, metavar=",".join(PARTS))
     parser.add_argument("--only", type=lambda text: text.split(","), metavar="QUERY,...")
     parser.add_argument("--rounds", type=int, default=3)
-    parser.add_argument("--seconds", type=int, default=2, help="of each run of pgbench")
+    parser.add_argument("--seconds", type=int, default=2, help="of each round of queries, and of each run of pgbench")
     parser.add_argument("--minutes", type=float, default=3, help="that the writer is taken to have run before")
     parser.add_argument("--timeout", type=int, default=60, help="seconds after which a query is left out")
     parser.add_argument("--keep", type=pathlib.Path, metavar="FOLDER", help="keeps the loaded databases there, for later runs")

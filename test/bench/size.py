@@ -81,13 +81,19 @@ def small_memtable(a):
     return {"storage.write_buffer_mb": min(max(int(16 * a.scale), 4), 64)}
 
 
-def make_cold(s, data_bytes):
-    """Restarts the server with small caches on the slow disk."""
+def shrink_cache(s, data_bytes):
+    """Restarts the server with a cache for a fortieth of the data."""
     cache_mb = max(round(data_bytes / 40 / 2**20), 1)
     s.settle()
     s.stop()
     s.start(cache_mb)
     s.settle()
+    return cache_mb
+
+
+def make_cold(s, data_bytes):
+    """Restarts the server with small caches on the slow disk."""
+    cache_mb = shrink_cache(s, data_bytes)
     s.disk.set(**CLOUD, cache_mb=cache_mb)
     return cache_mb
 
@@ -114,16 +120,43 @@ def hot_p99(s, work, script=READ_HOT):
     return load.percentile(99)
 
 
-def cold(a, make):
-    """Reads from the slow disk on one loop, and what a session with cached rows notices of them."""
+def read_one(rows):
+    return f"\\set id random(0, {rows - 1})\nSELECT length(body) FROM big WHERE id = :id;"
+
+
+def read_twenty(rows):
+    return f"\\set k random(0, {rows - 1})\nSELECT length(body) FROM big WHERE k >= :k ORDER BY k LIMIT 20;"
+
+
+def start_cold(a, make):
+    """Returns a server with one loop on the slow disk, and the number of its rows."""
     s = make(256, is_slow=True, **{"node.loops": 1}, **small_memtable(a))
     rows = fill_big(a, s)
     make_cold(s, rows * ROW_BYTES)
-    point = f"\\set id random(0, {rows - 1})\nSELECT length(body) FROM big WHERE id = :id;"
-    twenty = f"\\set k random(0, {rows - 1})\nSELECT length(body) FROM big WHERE k >= :k ORDER BY k LIMIT 20;"
-    run_clients(s, point, 64, "-T", 1)  # It opens the files.
-    yield from on_disk(s, "cold point reads, 64 clients", lambda: run_clients(s, point, 64, "-T", a.seconds))
-    yield "20 cold rows through an index: median ms", run_clients(s, twenty, 1, "-t", 50).percentile(50)
+    return s, rows
+
+
+def warm(a, make):
+    """Reads through an index that miss the server's cache but not the kernel's."""
+    s = make(256, **small_memtable(a))
+    rows = fill_big(a, s)
+    shrink_cache(s, rows * ROW_BYTES)
+    load = run_clients(s, read_twenty(rows), 8, "-T", a.seconds)
+    yield "20 rows through an index, in the kernel's cache, 8 clients: reads a second", load.rate()
+
+
+def cold(a, make):
+    """Point reads from the slow disk on one loop."""
+    s, rows = start_cold(a, make)
+    run_clients(s, read_one(rows), 64, "-T", 1)  # It opens the files.
+    yield from on_disk(s, "cold point reads, 64 clients", lambda: run_clients(s, read_one(rows), 64, "-T", a.seconds))
+
+
+def latency(a, make):
+    """One client's reads from the slow disk, and what a session with cached rows notices of a backup."""
+    s, rows = start_cold(a, make)
+    run_clients(s, read_one(rows), 64, "-T", 1)  # It opens the files.
+    yield "20 cold rows through an index: median ms", run_clients(s, read_twenty(rows), 1, "-t", 50).percentile(50)
     yield "p99 of cached reads alone, ms", hot_p99(s, lambda: time.sleep(a.seconds))
     if s.is_sherd:
         with tempfile.TemporaryDirectory(dir=s.folder) as place:
@@ -132,9 +165,7 @@ def cold(a, make):
 
 def scans(a, make):
     """Cached point reads beside two clients that scan cold ranges of 9 MB, on one loop. Use scale 1: smaller caches are unrealistic."""
-    s = make(256, is_slow=True, **{"node.loops": 1}, **small_memtable(a))
-    rows = fill_big(a, s)
-    make_cold(s, rows * ROW_BYTES)
+    s, rows = start_cold(a, make)
     scan = f"\\set id random(0, {rows - 1})\nSELECT sum(length(body)) FROM big WHERE id >= :id AND id < :id + 20000;"
     wide = f"\\set id random(0, {rows // 500})\nSELECT k FROM big WHERE id = :id;"
     rates = []
@@ -277,7 +308,7 @@ def encryption(a, make):
 # The function, whether PostgreSQL takes part, and the GB of disk that it needs at scale 1.
 CASES = {f.__name__: (f, has_peer, gb) for f, has_peer, gb in (
     (inserts, True, 8), (cold, True, 5), (tpcb, True, 5), (text, True, 3), (statements, True, 2), (rebuild, False, 15),
-    (shards, False, 1), (encryption, False, 3), (scans, True, 5))}
+    (shards, False, 1), (encryption, False, 3), (scans, True, 5), (warm, True, 5), (latency, True, 5))}
 
 
 def measure(a, case, binaries, folder):

@@ -52,6 +52,11 @@ def read_cases(group, file):
     return [Case(group, title, text) for title, text in zip(parts[1::2], parts[2::2])]
 
 
+def select_cases(groups, only):
+    return [c for group, file in groups.items() for c in read_cases(group, file)
+            if any(word in f"{group} {c.name}" for word in only.split(","))]
+
+
 def fill(text, values):
     return re.sub(r"(?<![:\w]):([a-z_]+)", lambda m: str(values[m[1]]), text)
 
@@ -69,19 +74,26 @@ def execute(cursor, statements):
     return seconds, results
 
 
+def run_once(case, postgres, sherd, draw, before=lambda: None):
+    """Returns the seconds by cursor. `before` is called before each system's turn."""
+    case.runs += 1
+    values = {**draw(random.Random(f"{case.name} {case.runs}")), "n": case.runs}
+    statements = [fill(sql, values) for sql in case.statements]
+    took, results = {}, {}
+    for cursor in in_turn([postgres, sherd], case.runs):
+        before()
+        took[cursor], results[cursor] = execute(cursor, [s for s in statements if cursor is postgres or not s.startswith(POSTGRES_ONLY)])
+    if results[postgres] != results[sherd]:
+        case.problem = f"results differ: {statements}\n  PostgreSQL {str(results[postgres])[:500]}\n  sherd {str(results[sherd])[:500]}"
+    return took
+
+
 def measure(case, postgres, sherd, draw, budget):
     """Returns the medians of both cursors. The first of several runs only warms the caches."""
     took = {postgres: [], sherd: []}
     while len(took[sherd]) < case.runs_max and (len(took[sherd]) < 2 or sum(took[sherd] + took[postgres]) < budget):
-        case.runs += 1
-        values = {**draw(random.Random(f"{case.name} {case.runs}")), "n": case.runs}
-        statements = [fill(sql, values) for sql in case.statements]
-        results = {}
-        for cursor in in_turn([postgres, sherd], case.runs):
-            seconds, results[cursor] = execute(cursor, [s for s in statements if cursor is postgres or not s.startswith(POSTGRES_ONLY)])
+        for cursor, seconds in run_once(case, postgres, sherd, draw).items():
             took[cursor].append(seconds)
-        if results[postgres] != results[sherd]:
-            case.problem = f"results differ: {statements}\n  PostgreSQL {str(results[postgres])[:500]}\n  sherd {str(results[sherd])[:500]}"
     return [statistics.median(took[cursor][1:] or took[cursor]) for cursor in (postgres, sherd)]
 
 
@@ -120,11 +132,11 @@ def print_summary(cases, nodes):
         print(f"| {group} | {len(some)} | {' | '.join(cells)} |")
 
 
-def parse_options(description, seconds=0.3):
+def parse_options(description):
     parser = argparse.ArgumentParser(description=description, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--quick", action="store_true", help="small tables and two runs of each case: only shows that it works")
     parser.add_argument("--only", default="", help="parts of the names of groups or cases, separated by commas")
-    parser.add_argument("--seconds", type=float, default=seconds, help="time for one case at one node")
+    parser.add_argument("--seconds", type=float, default=0.3, help="time for one case at one node")
     parser.add_argument("--servers", help="SHERD_PORT,POSTGRES_PORT: use running servers; their databases `bench` are replaced")
     parser.add_argument("--loaded", action="store_true", help="with --servers: keep the tables of the last run")
     return parser.parse_args()
@@ -152,8 +164,7 @@ def load(system, files, values):
 
 def compare(options, schema, sizes, groups, draw):
     """groups: the file of each. Returns the exit status, which is 1 if a statement failed or its results differed."""
-    cases = [c for group, file in groups.items() for c in read_cases(group, file)
-             if any(word in f"{group} {c.name}" for word in options.only.split(","))]
+    cases = select_cases(groups, options.only)
     with contextlib.ExitStack() as stack:
         systems = start_systems(stack, options)
         for system in () if options.loaded else systems:

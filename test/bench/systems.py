@@ -201,6 +201,14 @@ def in_turn(items, round_number):
     return [*items[first:], *items[:first]]
 
 
+def repetitions(seconds, counter):
+    """One round of single statements: yields the counter's next numbers, at least one, until the seconds have passed."""
+    end = time.monotonic() + seconds
+    yield next(counter)
+    while time.monotonic() < end:
+        yield next(counter)
+
+
 def spread_text(values, others):
     """The median of the ratios round by round, with the lowest and the highest."""
     ratios = [a / b for a, b in zip(values, others)]
