@@ -52,7 +52,8 @@ static struct region region_of(const struct sphere_box *box)
 /* A polar azimuthal projection, a UTM zone, an azimuthal one on a coarse grid, or Mercator's. */
 static const char *projection_for(struct arena *a, struct region r)
 {
-    double x = r.centre.x, y = r.centre.y;
+    /* Rounding gives a centre on the antimeridian either sign. PostGIS always uses 180. */
+    double x = r.centre.x == -180 ? 180 : r.centre.x, y = r.centre.y;
     if (fabs(y) > 70 && r.height < 45) {
         return y > 0 ? "+proj=laea +lat_0=90 +lon_0=-40" : "+proj=laea +lat_0=-90 +lon_0=0";
     }

@@ -47,6 +47,6 @@ alter table moved alter column g type geometry(Point, 3857) using st_transform(g
 select * from moved
 select st_buffer(st_point(x, 40)::geography, 1000, 1) from unnest(array[-180, -120, -60, 0, 30, 120]) x order by x -- approximately
 -- The centre of these lies on the border of two projections.
-select st_buffer('POLYGON((178 7.5,-178 7.5,-178 11.5,178 11.5,178 7.5))'::geography, 1000, 1) -- approximately
+select st_buffer(st_makeenvelope(x, y, -x, y + 4, 4326)::geography, 1000, 1) from unnest(array[175, 178]) x, unnest(array[-13.5, 7.5, 9.5]) y order by x, y -- approximately
 select st_buffer('LINESTRING(1 -3,-1 -2,3 2,3 -2,-4 -2,-1 1,4 3)'::geography, 1000, 1) -- approximately
 select st_project('POINT(-180 -59)'::geography, 50000, 0), st_project('POINT(180 -59)'::geography, 50000, 0) -- approximately
