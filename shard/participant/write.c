@@ -147,6 +147,29 @@ static struct status *find_locked_duplicate(struct fiber *f, struct work *w, str
     return NULL;
 }
 
+/* W3: an insert waits for another writer of its key in a mode that FOR KEY SHARE does not block, since
+ * the row may still be there afterwards. Unless *out_found, the insert has to take the full lock. */
+static struct status *await_written_duplicate(struct writing *wr, struct slice key, bool *out_found,
+                                              uint64_t *out_ts)
+{
+    struct part *p = wr->p;
+    struct work *w = wr->w;
+    if (wr->req->nowait != LOCK_WAIT || part_has_large(p) ||
+        !lock_has_writer(&p->locks, key, &w->owner)) {
+        return NULL;
+    }
+    struct lock_hold *h = lock_hold_of(&p->locks, &w->owner, key);
+    bool is_new = h == NULL;
+    TRY(part_lock(wr->f, p, w, wr->seq, key, LOCK_NO_KEY_UPDATE, LOCK_WAIT,
+                  wr->req->txn != NULL ? wr->req->txn->lock_timeout_ms : 0, &h));
+    *out_found = is_live(w, h);
+    *out_ts = h->newest_ts;
+    if (is_new) { /* Waiting for the full lock with this one could deadlock, as in W11. */
+        lock_release(&p->locks, h);
+    }
+    return NULL;
+}
+
 /* A turn's share of the keys from *io_start on, which is empty at the end. With a base, it stops at the
  * end of the window. */
 static struct status *find_live(const struct work *w, const struct overlay *window,
@@ -270,6 +293,7 @@ static struct status *do_op(struct writing *wr, const Sherd__V1__KeyOp *op, uint
     uint64_t duplicate_ts = 0;
     if (op->kind == SHERD__V1__OP_KIND__OP_INSERT) {
         TRY(find_locked_duplicate(wr->f, w, key, &is_duplicate, &duplicate_ts));
+        TRY(is_duplicate ? NULL : await_written_duplicate(wr, key, &is_duplicate, &duplicate_ts));
     }
     if (is_duplicate) {
         w->newest_seen = duplicate_ts > w->newest_seen ? duplicate_ts : w->newest_seen;

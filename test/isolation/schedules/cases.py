@@ -23,6 +23,16 @@ CASES = {
         A: BEGIN; UPDATE child# SET parent = 3 WHERE id = 3
         B: BEGIN; UPDATE parent# SET v = 1 WHERE id = 3
         B: INSERT INTO parent# VALUES (3, 0, 99)""",
+    "an insert that has waited for an update of its duplicate does not go on to wait for a new child": """
+        C: BEGIN; UPDATE child# SET parent = 3 WHERE id = 3
+        A: BEGIN; UPDATE parent# SET v = 1 WHERE id = 3
+        B: INSERT INTO parent# VALUES (3, 5, 99)
+        A: COMMIT""",
+    "nor for a child that has waited with it for a delete": """
+        A: BEGIN; DELETE FROM parent# WHERE id = 3
+        C: BEGIN; UPDATE child# SET parent = 3 WHERE id = 3
+        B: INSERT INTO parent# VALUES (3, 5, 99)
+        A: ROLLBACK""",
     "an insert that waits for one duplicate does not hold another": """
         A: BEGIN; UPDATE parent# SET v = 1 WHERE id = 2
         B: INSERT INTO parent# VALUES (2, 5, 20)
