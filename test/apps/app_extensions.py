@@ -172,8 +172,11 @@ def every_carrier(_):
         return f"SELECT sherd_add_extension('{name}', ARRAY[{','.join(names)}], ARRAY[{','.join(contents)}]::bytea[])"
     feature = Feature("debian", [*map(adding, PACKAGES), EVENTS, "CREATE EXTENSION pgtap", "INSERT INTO events VALUES (250)"],
                       proof=["SELECT partman.run_maintenance(); SELECT plan(1); SELECT has_table('events_p600')",
-                             "SELECT name, default_version FROM sherd_extensions", "DROP TABLE partman.part_config_sub -- 2BP01"],
-                      change=["INSERT INTO events VALUES (1)"])
+                             "SELECT name, default_version FROM sherd_extensions", "DROP TABLE partman.part_config_sub -- 2BP01",
+                             "UPDATE partman.part_config SET epoch = 'never' -- 23514"],
+                      change=["INSERT INTO events VALUES (1)"],
+                      unchecked=[f"{table}_{what}_check" for table in ("part_config", "part_config_sub")
+                                 for what in ("automatic_maintenance", "epoch", "type")])
     chosen = [c for c in carriers.WATCHERS + carriers.USES + carriers.COPIES if c is not carriers.migration]
     expect(pass_through([feature], chosen, "  ") == 0, "a carrier has failed")
 

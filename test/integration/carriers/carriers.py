@@ -251,7 +251,8 @@ def restore_tables(w, db):
 def restore_over(w, db):
     """A restore refuses a database that has objects. It leaves nothing of one that it accepts, except that its jobs stay paused."""
     db.site.sql(f"CREATE DATABASE {(name := w.name())} TEMPLATE template0 LOCALE 'C'")
-    plain, target = Database(db.site, name, []), Database(db.site, detached_branch(w, db).name, [])
+    without_proofs = [dataclasses.replace(f, proof=()) for f in db.features]
+    plain, target = Database(db.site, name, []), Database(db.site, detached_branch(w, db).name, without_proofs)
     plain.sql("CREATE TABLE plain AS SELECT 1 AS n")
     before = look(target)
     if succeeds(db.site, f"RESTORE DATABASE {plain.name} AS {target.name} FROM {w.backup(plain)}"):

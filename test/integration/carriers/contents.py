@@ -28,6 +28,7 @@ class Feature:
     change: list = ()
     is_portable: bool = False  # PostgreSQL has it too, and `sherd migrate` carries it.
     is_random: bool = False  # Its statements may be refused.
+    unchecked: list = ()  # These constraints call functions that are not inlined, so sherd_check() skips them with a warning.
 
 
 def read_feature(path):
@@ -139,7 +140,9 @@ def look(db, is_original=False):
     lines = [f"dump: {' '.join(statement.split())}" for statement in dump.split(";\n")]
     with db.connect() as conn:
         query(conn, "SET TimeZone = 'UTC'")
-        findings = query(conn, "SELECT * FROM sherd_check()") + [x for x in conn.notices if x.startswith("WARNING")]
+        expected = tuple(f'WARNING:  skipping constraint "{name}"' for feature in db.features for name in feature.unchecked)
+        findings = query(conn, "SELECT * FROM sherd_check()")
+        findings += [x for x in conn.notices if x.startswith("WARNING") and not x.startswith(expected)]
         expect(not findings, f"sherd_check() in {db.name}: {findings}")
         lines += rows(conn)
         lines += [f"{aspect}: {row}" for aspect, sql in QUERIES.items() for row in query(conn, sql)]
