@@ -84,7 +84,7 @@ OBJECT_LOSSES = (
 WITHOUT_TABLE = re.compile(r".*(DB|DATABASE|ROLE|PRIVILEGES|ENUM|EVENT_TRIG|EXTENSION|FUNCTION|OPERATOR|SUBSCRIPTION).*|SEC_LABEL|DEFINE|"
                            r"ALTER_(OWNER|STATS|SYSTEM|TS.*)|CREATE_(CAST|DOMAIN|RANGE|SCHEMA)|COMPOSITE_TYPE")
 NEVER_WAIT = ("ANALYZE", "COMMENT", "CREATE TABLE made (LIKE", "CREATE SEQUENCE", "GRANT")
-STOPPED = "42501", "skipped"
+STOPPED = "42501", "left out"
 
 
 class Trial(Play):
@@ -122,7 +122,7 @@ class Trial(Play):
             self.setup(loss)
         self.run("a", "ROLLBACK")
         result = waiter.result(lambda pid: False) if waits else None
-        result = "skipped" if any(re.search('skipping "bare"|"bare", skipping', x) for x in waiter.conn.notices) else result
+        result = "left out" if any(re.search('skipping "bare"|"bare", skipping', x) for x in waiter.conn.notices) else result
         self.is_used = result not in STOPPED or not self.is_sherd or sql.startswith("VACUUM")
         expect(self.is_used or query(self.watcher, STATE) == before, f"{sql} has left changes")
         return "ok" if isinstance(result, list) else result
