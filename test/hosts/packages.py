@@ -1,6 +1,7 @@
 #!/usr/bin/python3
-"""Runs clusters from the tarball and from the Debian packages, on bare hosts with Debian 12 and 13. Needs root."""
+"""Runs the tarball, the npm package and the Debian packages on bare hosts with Debian 12 and 13. Needs root."""
 import argparse
+import json
 import pathlib
 import shlex
 import shutil
@@ -11,6 +12,7 @@ sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "integration")
 from hosts import Hosts  # noqa: E402
 from server import await_that, expect, run_cases  # noqa: E402
 
+INSTALL = "sudo apt-get update && sudo DEBIAN_FRONTEND=noninteractive apt-get install -y"
 FILL = ["CREATE EXTENSION postgis", "CREATE EXTENSION pgcrypto", "CREATE TABLE tracks (g geometry)",
         "CREATE INDEX ON tracks USING gist (ST_ConcaveHull(g, 0.5))",
         "INSERT INTO tracks VALUES ('LINESTRING(0 -0.01,10 0,20 -0.02,30 -0.01,40 0.01,50 0)')"]
@@ -46,6 +48,19 @@ def tarball(host):
             host.ssh("unpacked/bin/sherd local down")
 
 
+def npm_package(host):
+    """It is unpacked as npm would do it, because Debian's npm would bring hundreds of packages to the bare host."""
+    host.ssh(f"{INSTALL} --no-install-recommends nodejs postgresql-client")
+    folder = "node_modules/sherd-temporary"
+    host.ssh(f"mkdir -p {folder} && tar -xzf /mnt/shared/*.tgz --strip-components 1 -C {folder}")
+    arguments = ["-XAtq", "--set=ON_ERROR_STOP=1", *(f"--command={sql}" for sql in (*FILL, *ANSWERS))]
+    said = host.ssh("node", text_in=f"""require('sherd-temporary').start().then((db) => {{
+        process.stdout.write(require('child_process').execFileSync('psql', [...{json.dumps(arguments)}, db.url]));
+        return db.stop();
+    }})""")
+    expect(said.splitlines() == list(ANSWERS.values()), f"{host.name}: the answers are {said}")
+
+
 def debian_packages(hosts):
     """One cluster under systemd has nodes on both systems."""
     def await_node(host):
@@ -54,7 +69,7 @@ def debian_packages(hosts):
     shell = {host: f"SHERD_PASSWORD=secret sherd sql -h {host.address}" for host in hosts}
     initial = ", ".join(f"{{node: {h.number}, host: {h.address}, grpc_port: 7433, raft_port: 7434}}" for h in hosts)
     for host in hosts:
-        host.ssh("sudo apt-get update && sudo DEBIAN_FRONTEND=noninteractive apt-get install -y /mnt/shared/*.deb")
+        host.ssh(f"{INSTALL} /mnt/shared/*.deb")
         host.ssh("echo secret >password && sudo install -o sherd -m 0600 password /etc/sherd")
         host.ssh("sudo tee /etc/sherd/sherd.yaml && sudo systemctl start --no-block sherd", text_in=(
             f"cluster: {{name: packages, initial: [{initial}]}}\nnode: {{id: {host.number}, host: {host.address}}}\n"
@@ -82,10 +97,12 @@ def main():
     hosts.down()
     try:
         hosts.up(3, ["bookworm", "trixie"])
-        for file in *archives, *args.packages.glob("*.deb"):
+        for file in *archives, *args.packages.glob("*.tgz"), *args.packages.glob("*.deb"):
             shutil.copy(file, hosts.shared)
         # The tarball comes first, while the hosts lack the libraries that the Debian packages depend on.
         return run_cases([("the tarball on Debian 12", lambda: tarball(hosts[1])), ("the tarball on Debian 13", lambda: tarball(hosts[2])),
+                          ("the npm package on Debian 12", lambda: npm_package(hosts[1])),
+                          ("the npm package on Debian 13", lambda: npm_package(hosts[2])),
                           ("the Debian packages on both", lambda: debian_packages(list(hosts.hosts.values())))])
     finally:
         hosts.down()
