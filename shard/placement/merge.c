@@ -111,6 +111,29 @@ static bool has_dead_pieces(const struct shard_state *st)
     return x != NULL;
 }
 
+/* Whether the removal of dead intents (B13) has had to skip a key that a keeper has locked. The keeper
+ * waits for a replay, which the shard does not serve while it drains. */
+static bool keeper_blocks_undo(const struct part *p)
+{
+    for (const struct pieces *x = p->state->pieces; x != NULL; x = x->hh.next) {
+        if (x->left.count == 0 || (x->commit != 0 && x->undone.count == 0)) {
+            continue;
+        }
+        LIST_FOREACH(keeper, &p->kept.keepers)
+        {
+            LIST_FOREACH(it, &LIST_ITEM(keeper, struct work, link)->owner.holds)
+            {
+                const struct lock_hold *h = LIST_ITEM(it, struct lock_hold, of_owner);
+                if (lock_conflicts(h->mode, LOCK_NO_KEY_UPDATE) &&
+                    hull_meets(&x->left, h->lock->node.key, h->lock->node.key)) {
+                    return true;
+                }
+            }
+        }
+    }
+    return false;
+}
+
 static struct status *check_bases(const struct replica *r)
 {
     return bases_fit_an_entry(r->state) ? NULL : not_now(r, "has too many bases of branches");
@@ -136,6 +159,10 @@ static struct status *drain(struct fiber *f, struct replica *r, struct part *p)
             TRY(check_bases(r));
             return has_dead_pieces(r->state) ? not_now(r, "has rows to roll back") : NULL;
         }
+        if (keeper_blocks_undo(p)) {
+            return not_now(r, "has rows to roll back that an open transaction has locked");
+        }
+        cond_broadcast(&p->thawed); /* The removal may be in a pause of several seconds. */
         decisions_flush(p);
         /* Who leaves says so; an entry that lands after its request has given up does not. */
         uint64_t outer = fiber_set_deadline(f, loop_now_ns(r->server->loop) + ms_to_ns(LOOK_MS));

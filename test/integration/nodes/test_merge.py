@@ -104,6 +104,26 @@ def statement_without_retries(stack):
     expect(not query(conn, "TABLE t"), "the row is still there")
 
 
+def locked_dead_intent(stack):
+    """A merge does not keep a shard out of service while it waits for a cleanup that a row lock prevents."""
+    c = Nodes(stack, 1)
+    large, holder, watcher = c.connect(1), c.connect(1), c.connect(1)
+    query(large, "CREATE TABLE t (id int PRIMARY KEY, v text); INSERT INTO t SELECT generate_series(1, 200), 'old'")
+    split(c, 2, "table t (1)")
+    query(large, "BEGIN; UPDATE t SET v = repeat(md5(id::text), 1500)")
+    query(holder, "BEGIN ISOLATION LEVEL READ COMMITTED")
+    blockers = f"SELECT pg_blocking_pids({holder.get_backend_pid()})"
+    with ThreadPoolExecutor(1) as pool:
+        locking = pool.submit(query, holder, "SELECT v FROM t WHERE id = 7 FOR SHARE")
+        await_that(lambda: query(watcher, blockers) != [([],)], "the lock is waited for")
+        query(large, "ROLLBACK")
+        expect(locking.result() == [("old",)], "the locked row")
+    c.says("shard merge 2", 1, "an open transaction has locked")
+    query(holder, "UPDATE t SET v = 'new' WHERE id = 8; COMMIT")
+    await_that(lambda: c.sherd("shard merge 2")[0] == 0, "the merge after the lock is released")
+    expect(query(watcher, "SELECT v, count(*) FROM t GROUP BY v ORDER BY v") == [("new", 1), ("old", 199)], "the rows")
+
+
 def lookups(stack):
     """A read through an index keeps its order and its snapshot when rows go to another shard, or are there."""
     c = Nodes(stack, 1)
@@ -182,4 +202,4 @@ def by_themselves(stack):
 
 
 if __name__ == "__main__":
-    sys.exit(run((by_hand, own_writes, statement_without_retries, lookups, reads_across_a_split, by_themselves)))
+    sys.exit(run((by_hand, own_writes, statement_without_retries, locked_dead_intent, lookups, reads_across_a_split, by_themselves)))
