@@ -10,6 +10,16 @@ OFFLINE = {"CHECKPOINT_DISABLE": "1", "PRISMA_SCHEMA_ENGINE_BINARY": "/bin/false
            "SEND_TELEMETRY": "false", "CHECK_VERSION": "false", "VENDURE_DISABLE_TELEMETRY": "true"}
 
 
+def print_serialization_failures(db):
+    """The applications report only that a COMMIT failed. The server knows which read was the cause."""
+    if db.query("SELECT to_regclass('sherd_contention')") == [(None,)]:  # --port may name a PostgreSQL.
+        return
+    for failures, calls, statement, remedy in db.query("""
+            SELECT failures, calls, query, remedy FROM sherd_contention JOIN pg_database d ON d.oid = dbid
+            WHERE failures > 0 AND datname = current_database()"""):
+        print(f"{failures} of {calls} calls caused 40001: {statement}\n{remedy}")
+
+
 def service(name, *packages, prepare=()):
     def case(servers):
         installed = cached(name, lambda folder: npm_install(folder, packages))
@@ -17,7 +27,10 @@ def service(name, *packages, prepare=()):
         db = servers.sherd(name)
         if prepare:
             db.run("node", *prepare, cwd=folder, env=OFFLINE)
-        db.run("node", f"{name}.mjs", cwd=folder, env={**OFFLINE, "PORT": str(free_port_range(1))})
+        try:
+            db.run("node", f"{name}.mjs", cwd=folder, env={**OFFLINE, "PORT": str(free_port_range(1))})
+        finally:
+            print_serialization_failures(db)
     case.__name__ = name
     return case
 
