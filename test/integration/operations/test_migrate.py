@@ -726,9 +726,9 @@ def slot_read_by_another(pg, cluster):
     query(conn, "INSERT INTO t VALUES (1)")
     query(conn, f"SELECT pg_replication_slot_advance('{name}', pg_current_wal_lsn())")
     query(source, f"ALTER SUBSCRIPTION {name} ENABLE")
-    for verb in "back", "back", "verify":
+    for verb in "back", "back", "verify", "back":
         expect_text(m.run(verb, code=1), "(a)=(1) is only in the cluster")
-    expect_text(m.run("back"), "WARNING")
+    expect_text(m.run("back", "--no-verify"), "WARNING: the last comparison has found rows that differ")
     m.run("abort")
 
 
