@@ -42,6 +42,11 @@ def served_by(wire, sql):
     return sum(int(found[1]) for line, in wire.rows(EXPLAIN + sql) if (found := SERVED.fullmatch(line)))
 
 
+def await_splits(wire):
+    """A hash-sharded table is split after CREATE TABLE has returned, and each split drops all segments of its shard."""
+    await_that(lambda: not wire.rows("SELECT 1 FROM sherd_jobs WHERE kind IN ('presplit', 'split')"), "the new tables are split", 120)
+
+
 def expect_equal(without, cached, what):
     if without != cached:
         at = next((i for i, pair in enumerate(zip(without, cached)) if pair[0] != pair[1]), min(len(without), len(cached)))
@@ -72,6 +77,7 @@ class World:
         self.is_loaded, self.has_deleted = True, False
         wire = self.session()
         wire.rows(cached_queries.schema(self.rows))
+        await_splits(wire)
         wire.rows("ANALYZE")
 
     def branch(self):
@@ -410,10 +416,12 @@ def view_and_console(w):
     """A node has one row for the shards of all its loops."""
     wire = w.session(node=1)
     wire.rows("CREATE TABLE shown (id int PRIMARY KEY, v int) WITH (sharding = 'hash', shards = 4)")
+    await_splits(wire)
     wire.rows("INSERT INTO shown SELECT g, g FROM generate_series(1, 3000) g")
     wire.rows("CREATE ROLE plain LOGIN; CREATE ROLE monitor LOGIN IN ROLE pg_monitor")
-    for sql in "SELECT sum(v) FROM shown", "SELECT sum(v) FROM shown", "UPDATE shown SET v = 0 WHERE id <= 5":
-        wire.rows(sql)
+    # A loop that has just got its first shard has no cache until the next heartbeat.
+    await_that(lambda: served_by(wire, "SELECT sum(v) FROM shown") == 3000, "the cache serves all shards")
+    wire.rows("UPDATE shown SET v = 0 WHERE id <= 5")
     sql = """SELECT database, schemaname, indexname, count(*) = count(DISTINCT node_id), sum(segments), sum(keys), sum(changed_keys),
              sum(keys_served) >= 3000, every(bytes BETWEEN keys AND node_limit_bytes)
              FROM sherd_column_cache WHERE tablename = 'shown' GROUP BY 1, 2, 3"""
@@ -437,12 +445,13 @@ def lookups_after_rewrite(w):
     """The primary index then has another id. Lookups and scans must still share its segments."""
     wire = w.session(node=1, enable_seqscan="off")
     wire.rows("CREATE TABLE home (id int PRIMARY KEY) WITH (sharding = 'hash', shards = 2)")
+    await_splits(wire)
     for name, options in ("rewritten", ""), ("beside", "WITH (colocate_with = 'home')"):
         wire.rows(f"CREATE TABLE {name} (id int PRIMARY KEY, k int, v int) {options}; CREATE INDEX ON {name} (k)")
         load = f"INSERT INTO {name} SELECT g, g, g FROM generate_series(1, 3000) g"
         for sql in [load, f"TRUNCATE {name}", load] if options else [load, f"ALTER TABLE {name} ALTER v TYPE bigint"]:
             wire.rows(sql)
-        await_that(lambda name=name: served_by(wire, f"SELECT sum(v + k) FROM {name}") > 0, "the cache serves a scan")
+        await_that(lambda name=name: served_by(wire, f"SELECT sum(v + k) FROM {name}") == 3000, "the cache serves all shards")
         for sql in [f"SELECT sum(v + k) FROM {name} WHERE k <= 2000"] * 3:
             wire.rows(sql)
         got = wire.rows(f"SELECT indexname, sum(keys) FROM sherd_column_cache WHERE tablename = '{name}' GROUP BY 1 ORDER BY 1")
