@@ -121,11 +121,12 @@ def stalled_branch(cluster, name):
     command = ["gdb", "-q", "-nx", "-readnever", "-p", str(cluster.pid(node))]
     with (contextlib.closing(cluster.connect(node)) as conn, concurrent.futures.ThreadPoolExecutor() as pool,
           subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as gdb):
-        print("handle all nostop noprint pass\nbreak job_end", file=gdb.stdin, flush=True)
+        print("handle all nostop noprint pass\nbreak references_txn", file=gdb.stdin, flush=True)
         print("echo armed\\n\ncontinue", file=gdb.stdin, flush=True)
         said = "".join(itertools.takewhile(lambda line: "armed" not in line, gdb.stdout))
         expect_text(said, "Breakpoint 1 at")
         made = pool.submit(query, conn, f"CREATE DATABASE {name} TEMPLATE sherd MAX_COPY_BYTES 0")
+        made.add_done_callback(lambda _: gdb.terminate())  # A missed breakpoint must not hang the test.
         expect(any("Breakpoint 1," in line for line in gdb.stdout), "the node has not stopped")
         yield
         gdb.communicate("detach\n")
@@ -397,9 +398,11 @@ def late_jobs(stack):
     blocker.close()
     b.standby("promote", "--accept-loss")
     b.standby("set", nowhere())
+    b.nodes.stop()  # Otherwise the old primary learns of the promotion at once, by asking.
     start_later(a)
     with concurrent.futures.ThreadPoolExecutor() as pool:
         expect(not concurrent.futures.wait([pool.submit(writers, a)], timeout=2).done, "the login has not waited")
+        b.start()
         b.standby("set", a.connection)
     a.becomes(state="replaced")
     same(a.lost(), [])
@@ -430,10 +433,12 @@ def late_start(stack):
     a.kill()
     b.standby("promote", "--accept-loss")
     b.standby("set", nowhere())
+    b.nodes.stop()  # Otherwise the old primary learns of the promotion at once, by asking.
     start_later(a)
     with concurrent.futures.ThreadPoolExecutor() as pool:
         early, newcomer = pool.submit(writers, a), pool.submit(first_login, "ann")
         expect(not concurrent.futures.wait([early], timeout=1).done, "the login has not waited")
+        b.start()
         b.standby("set", a.connection)
         same(early.result(), 0)
         newcomer.result()
