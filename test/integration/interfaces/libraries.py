@@ -1,12 +1,18 @@
 """libsherd and libpq behind one interface, through ctypes. SHERD_LIB names another libsherd than the one beside SHERD_BIN."""
 import ctypes as C
+import json
 import os
+import re
 import select
+import subprocess
+import sys
 from dataclasses import dataclass, field
 
 from cluster import BIN
 
 LIBRARY = os.path.abspath(os.environ.get("SHERD_LIB", os.path.join(BIN, "..", "lib", "libsherd.so")))
+# The path of the sanitizer runtime that the library needs, or "".
+SANITIZER = "".join(re.findall(r"lib[at]san\S* => (\S+)", subprocess.check_output(["ldd", LIBRARY], text=True)))
 Text, Int = C.c_char_p, C.c_int
 
 
@@ -50,6 +56,18 @@ class Library:
         return function
 
 
+def preload_sanitizer():
+    """A sanitizer's runtime must be the first library of a process. If libsherd needs one, the test starts again with it."""
+    if original := os.environ.get("SHERD_ENVIRONMENT_BEFORE_PRELOAD"):
+        os.environ.clear()
+        os.environ.update(json.loads(original))
+    elif SANITIZER:
+        os.execve(sys.executable, sys.orig_argv, {
+            **os.environ, "SHERD_ENVIRONMENT_BEFORE_PRELOAD": json.dumps(dict(os.environ)), "LD_PRELOAD": SANITIZER,
+            "ASAN_OPTIONS": os.environ.get("ASAN_OPTIONS", "") + ":detect_leaks=0"})  # Python does not free its memory at exit.
+
+
+preload_sanitizer()
 sdk = Library(LIBRARY, "sherd_", "error_sqlstate error_message error_context error_severity value tag endpoint setting column_name",
               "column_count row_count copy_direction transaction_state descriptor error_kind_of is_connected")
 pq = Library("libpq.so.5", "PQ", "resultErrorField getvalue cmdStatus cmdTuples errorMessage",

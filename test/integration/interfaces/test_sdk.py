@@ -20,7 +20,7 @@ from functools import partial
 from pathlib import Path
 
 from cluster import Cluster
-from interfaces.libraries import (LIBRARY, Call, Failure, Pointer, Postgres, Sherd, must, options, pq, sdk, statements,
+from interfaces.libraries import (LIBRARY, SANITIZER, Call, Failure, Pointer, Postgres, Sherd, must, options, pq, sdk, statements,
                                   threads_that_take_signals)
 from server import Server, await_that, run_cases
 
@@ -55,7 +55,8 @@ def the_manual_runs(cluster):
     whole = "#include <poll.h>\n" + program.replace("sherd_disconnect(db);", "".join(pieces) + "sherd_disconnect(db);")
     lib = os.path.dirname(LIBRARY)
     with tempfile.TemporaryDirectory() as folder:
-        Path(folder, "sherd.pc").write_text(f"Name: sherd\nDescription:\nVersion: 0\nLibs: -L{lib} -lsherd -Wl,-rpath,{lib}\n"
+        Path(folder, "sherd.pc").write_text("Name: sherd\nDescription:\nVersion: 0\n"
+                                            f"Libs: -Wl,--no-as-needed {SANITIZER} -L{lib} -lsherd -Wl,-rpath,{lib}\n"
                                             f"Cflags: -I{ROOT}/client/include -Wall -Wextra -Werror\n")
         for source, expected in ((program, output), (whole, "/home: 2\norders: new\n")):
             Path(folder, "visits.c").write_text(source)
