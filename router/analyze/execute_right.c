@@ -64,28 +64,35 @@ bool execute_is_decided(const struct plan_env *env, const struct expr *e, struct
     return !status_consume(expr_eval_const(&(struct eval_ctx){.arena = a, .io = env->io}, e, out));
 }
 
-struct status *execute_check(const struct plan_env *env, const struct expr *e)
+bool execute_is_free_for_replica(uint32_t oid)
+{
+    const struct func_def *f = oid < OID_FIRST_OF_USERS ? func_by_id(oid) : NULL;
+    return f != NULL && f->volatility == FUNC_IMMUTABLE && !f->needs_session;
+}
+
+static struct status *check_calls(const struct plan_env *env, const struct expr *e, bool is_replica)
 {
     if (env_caller(env) == 0) {
         return NULL;
     }
     uint32_t oid = function_of(e);
     if (oid >= OID_FIRST_OF_USERS ||
-        (oid != 0 && catalog_access(env->catalog, (struct access_id){ACL_FUNCTION, oid, 0,
-                                                                     env->database_id}) != NULL)) {
+        (oid != 0 && !(is_replica && execute_is_free_for_replica(oid)) &&
+         catalog_access(env->catalog, (struct access_id){ACL_FUNCTION, oid, 0, env->database_id}) !=
+             NULL)) {
         TRY(acl_need_on(actor_in(env, env_caller(env)), ACL_FUNCTION, oid, RIGHT_EXECUTE));
     }
     bool has_branches = e->kind == EXPR_AND || e->kind == EXPR_OR || e->kind == EXPR_CASE ||
                         e->kind == EXPR_COALESCE;
     for (int i = 0; i < e->nargs; i++) {
         struct datum v = DATUM_NULL;
-        TRY(execute_check(env, e->args[i]));
+        TRY(check_calls(env, e->args[i], is_replica));
         if (!has_branches || !execute_is_decided(env, e->args[i], &v)) {
             continue;
         }
         if (e->kind == EXPR_CASE && i % 2 == 0 && i + 1 < e->nargs) {
             if (!v.is_null && v.i != 0) {
-                return execute_check(env, e->args[i + 1]);
+                return check_calls(env, e->args[i + 1], is_replica);
             }
             i++;
         } else if (!v.is_null &&
@@ -94,6 +101,11 @@ struct status *execute_check(const struct plan_env *env, const struct expr *e)
         }
     }
     return NULL;
+}
+
+struct status *execute_check(const struct plan_env *env, const struct expr *e)
+{
+    return check_calls(env, e, env->is_replica && env_is_servers_statement(env));
 }
 
 struct status *execute_check_constants(const struct plan_env *env, const struct expr *e)
@@ -118,7 +130,8 @@ static struct status *raise_denial(struct eval_ctx *ctx, const struct datum *arg
     return status_sql(DENIED, "42501", "%.*s", (int)args[0].len, (const char *)args[0].p);
 }
 
-struct expr *execute_check_later(const struct plan_env *env, struct arena *a, struct expr *e)
+struct expr *execute_check_later(const struct plan_env *env, struct arena *a, struct expr *e,
+                                 bool is_replica)
 {
     static const struct func_def denial = {.name = "denial",
                                            .volatility = FUNC_VOLATILE,
@@ -128,11 +141,11 @@ struct expr *execute_check_later(const struct plan_env *env, struct arena *a, st
                                            .scalar = raise_denial};
     if (e->kind == EXPR_CASE &&
         e->nargs == 2) { /* A partial index may need the value for no row. */
-        e->args[0] = execute_check_later(env, a, e->args[0]);
-        e->args[1] = execute_check_later(env, a, e->args[1]);
+        e->args[0] = execute_check_later(env, a, e->args[0], is_replica);
+        e->args[1] = execute_check_later(env, a, e->args[1], is_replica);
         return e;
     }
-    struct status *st = execute_check(env, e);
+    struct status *st = check_calls(env, e, is_replica);
     if (st == NULL) {
         return e;
     }

@@ -19,13 +19,18 @@
 
 #include "catalog/routine_uses.h"
 
+/* Whether the function is built in, and its result follows from its arguments, so that it reads and
+ * changes nothing. A table's owner needs no EXECUTE on it in a subscription's own statements, or when a
+ * migration builds an index. Other roles may have written those rows on the source. */
+bool execute_is_free_for_replica(uint32_t oid);
 /* 42501 unless the caller may make all calls of e. Branches that a constant rules out are skipped. */
 struct status *execute_check(const struct plan_env *env, const struct expr *e) STATUS_MUST_CHECK;
 /* The same for only the calls on constants. Plans compute those of a key even if it has no rows. */
 struct status *execute_check_constants(const struct plan_env *env,
                                        const struct expr *e) STATUS_MUST_CHECK;
 /* Returns e, or an expression that raises the error of execute_check() when it is evaluated. */
-struct expr *execute_check_later(const struct plan_env *env, struct arena *a, struct expr *e);
+struct expr *execute_check_later(const struct plan_env *env, struct arena *a, struct expr *e,
+                                 bool is_replica);
 bool execute_allows_folding(const struct plan_env *env, const struct expr *e);
 /* Notes for the plan the built-in function behind the operator or cast at the top of e. */
 void execute_note(const struct plan_env *env, const struct expr *e);

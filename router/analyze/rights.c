@@ -6,6 +6,7 @@
 #include "catalog/objects.h"
 #include "catalog/routine_names.h"
 #include "catalog/routine_uses.h"
+#include "execute_right.h"
 #include "strict_sql.h"
 #include "type_usage.h"
 #include "unread_columns.h"
@@ -106,6 +107,10 @@ void rights_of_functions(struct analyzer *z)
 {
     select_items_need_rights(z);
     for (const struct routine_right *r = z->env->routines->rights; r != NULL; r = r->next) {
+        if (z->env->is_replica && env_is_servers_statement(z->env) &&
+            execute_is_free_for_replica(r->oid)) {
+            continue;
+        }
         use_add(z, ACL_FUNCTION, r->oid, RIGHT_EXECUTE)->as.role = env_caller(z->env);
         z->q->rights->is_internal = z->env->role == 0;
     }

@@ -258,6 +258,17 @@ static struct status *way_back_options(struct migration *m, const char **out)
     return server_peer_options(&peer, m->cluster_address, out);
 }
 
+/* The functions, as call[1], in the checks, indexes, generated columns and domains of the table r.
+ * They are taken from the stored expressions, because pg_depend omits built-in functions. */
+#define CALLS_OF_TABLE                                                                             \
+    "(SELECT conbin::text FROM pg_constraint WHERE conrelid = r.oid"                               \
+    " UNION ALL SELECT concat(indexprs, indpred) FROM pg_index WHERE indrelid = r.oid"             \
+    " UNION ALL SELECT adbin::text FROM pg_attrdef JOIN pg_attribute ON attrelid = adrelid"        \
+    " AND attnum = adnum AND attgenerated <> '' WHERE adrelid = r.oid"                             \
+    " UNION ALL SELECT conbin::text FROM pg_attribute JOIN pg_constraint ON contypid = atttypid"   \
+    " WHERE attrelid = r.oid AND NOT attisdropped) e (tree),"                                      \
+    " regexp_matches(tree, ':(?:op)?funcid ([0-9]+)', 'g') call"
+
 /* Whether the source can apply changes as each table's owner. PostgreSQL does that from version 16 on, and
  * refuses it under forced row security. `role` is an expression for the subscription's owner. */
 static struct status *can_act_as_owners(struct migration *m, const char *role, bool *out)
@@ -272,7 +283,9 @@ static struct status *can_act_as_owners(struct migration *m, const char *role, b
             " AND (relrowsecurity AND relforcerowsecurity AND NOT rolsuper AND NOT rolbypassrls"
             " OR NOT pg_has_role(%s, relowner, 'SET') OR EXISTS (SELECT"
             " FROM unnest('{SELECT,INSERT,UPDATE,DELETE,TRUNCATE}'::text[]) p"
-            " WHERE NOT has_table_privilege(relowner, r.oid, p)))",
+            " WHERE NOT has_table_privilege(relowner, r.oid, p))"
+            " OR EXISTS (SELECT FROM " CALLS_OF_TABLE
+            " WHERE NOT has_function_privilege(relowner, call[1]::oid, 'EXECUTE')))",
             role));
     }
     *out = !has_obstacle;
@@ -289,7 +302,8 @@ static struct status *warn_of_owners(struct migration *m)
         say("WARNING: on the way back, the code in the tables of these owners runs with your "
             "role's\n"
             "rights: %s. PostgreSQL can prevent that from version 16 on, if no table forces row\n"
-            "security, its owner has all privileges, and you may SET ROLE to that owner.\n"
+            "security, its owner has all privileges on it and on the functions that it calls,\n"
+            "and you may SET ROLE to that owner.\n"
             "If you do not trust them, do without the way back.",
             owners);
     }

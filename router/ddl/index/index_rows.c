@@ -14,6 +14,7 @@
 #include "catalog/vector_index.h"
 #include "key_checks.h"
 #include "router_internal.h"
+#include "schema/read_only.h"
 
 #include "base/loop/parking.h"
 
@@ -70,6 +71,8 @@ struct status *index_rows_make(struct ddl *d, struct arena *a, const Sherd__V1__
     x->router = d->router;
     x->t = t;
     x->eval = reference_eval_ctx(a, &env, d->x != NULL ? d->x->txn : NULL);
+    bool is_replica = env.is_replica && d->role == 0 && env_caller(&env) == 0 &&
+                      database_is_fenced(d->router, t->database_id);
     execute_waive(&env);
     if (repeats_calls(d, t)) {
         t = key_drop_privileges(a, t);
@@ -82,7 +85,7 @@ struct status *index_rows_make(struct ddl *d, struct arena *a, const Sherd__V1__
         if (index_has_expr(t, (uint32_t)i)) {
             TRY(inspect_index_value(d->f, &env, t, (uint32_t)i, a, &x->values[i]));
             key_drop_checks(d, t, t->columns[i]->generated_sql, &x->values[i]);
-            x->values[i] = execute_check_later(&env, a, x->values[i]);
+            x->values[i] = execute_check_later(&env, a, x->values[i], is_replica);
             x->has_any = true;
         }
     }
@@ -91,7 +94,7 @@ struct status *index_rows_make(struct ddl *d, struct arena *a, const Sherd__V1__
         if (where != NULL && where[0] != '\0') {
             TRY(inspect_table_expr(d->f, &env, t, where, a, &x->wheres[i]));
             key_drop_checks(d, t, where, &x->wheres[i]);
-            x->wheres[i] = execute_check_later(&env, a, x->wheres[i]);
+            x->wheres[i] = execute_check_later(&env, a, x->wheres[i], is_replica);
             x->has_any = true;
         }
     }

@@ -437,6 +437,29 @@ def tables_that_cannot_be_copied(pg, cluster):
         expect_text(m.run("check", code=1), "cannot store. public.plans.a public.plans.b public.plans.c Remedy")
 
 
+def owner_lacks_a_built_in_function(pg, cluster):
+    """Other roles write the rows. The owner still cannot call the functions, and only immutable ones are exempt."""
+    m = source_with(pg, cluster, "withheld", """CREATE DOMAIN factor AS int CHECK (gcd(VALUE, 8) > 0);
+        CREATE TABLE t (a int PRIMARY KEY CHECK (gcd(a, 6) # 8 > 0), f factor, g int GENERATED ALWAYS AS (gcd(a, 4)) STORED);
+        CREATE INDEX ON t (gcd(a, 9)) WHERE a # 1 > 0; INSERT INTO t VALUES (2, 2), (3, 3); ALTER TABLE t OWNER TO app;
+        REVOKE EXECUTE ON FUNCTION gcd(int, int), int4xor(int, int) FROM PUBLIC""")
+    m.run("start")
+    each(m.on_source(), "INSERT INTO t VALUES (4, 4)", "UPDATE t SET a = 8, f = 8 WHERE a = 2", "DELETE FROM t WHERE a = 3")
+    query(m.on_source(), "ALTER TABLE t ADD CHECK (gcd(a, 5) > 0)")
+    expect_text(m.run("verify"), "tables are equal")
+    m.run("cutover")
+    query(m.in_cluster(), "INSERT INTO t VALUES (5, 5)")
+    expect_text(m.run("verify"), "tables are equal")
+    for sql in "SELECT gcd(1, 2)", "INSERT INTO t VALUES (6, 6)", "REINDEX TABLE t":
+        refused(m.in_cluster(), f"SET session_replication_role = replica; SET ROLE app; {sql}", "42501")
+    m.run("finish")
+
+    m = source_with(pg, cluster, "still_withheld", """CREATE TABLE t (a int PRIMARY KEY CHECK (current_setting('port') <> ''));
+        INSERT INTO t VALUES (1); ALTER TABLE t OWNER TO app; REVOKE EXECUTE ON FUNCTION current_setting(text) FROM PUBLIC""")
+    expect_text(m.run("start", code=1), 'could not copy table "public.t": permission denied for function current_setting')
+    m.run("abort")
+
+
 def partitions_of_the_cluster(pg, cluster):
     m, _ = started(pg, cluster, "detached")
     query(m.in_cluster(), "ALTER TABLE events DETACH PARTITION events_1")
@@ -762,7 +785,7 @@ def main():
             view_filled_in_the_cluster, truncate_of_a_referenced_table, views_that_hide_what_they_read,
             truncate_during_a_comparison, cluster_opened_by_hand, views_of_a_role_with_settings, late_changes_of_the_source,
             views_behind_policies_and_views_that_write, constraints_on_existing_indexes, rights_that_change_twice,
-            createrole_stays_limited, way_back_acts_as_owners, interruptions]
+            createrole_stays_limited, way_back_acts_as_owners, owner_lacks_a_built_in_function, interruptions]
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--postgres", type=int, default=15)
     parser.add_argument("--long", action="store_true")
