@@ -11,8 +11,9 @@ from dataclasses import dataclass, field
 from cluster import BIN
 
 LIBRARY = os.path.abspath(os.environ.get("SHERD_LIB", os.path.join(BIN, "..", "lib", "libsherd.so")))
-# The path of the sanitizer runtime that the library needs, or "".
-SANITIZER = "".join(re.findall(r"lib[at]san\S* => (\S+)", subprocess.check_output(["ldd", LIBRARY], text=True)))
+# The path of the sanitizer runtime that the library needs, or "". ldd crashes if ThreadSanitizer is preloaded.
+SANITIZER = "".join(re.findall(r"lib[at]san\S* => (\S+)",
+                               subprocess.check_output(["ldd", LIBRARY], text=True, env={**os.environ, "LD_PRELOAD": ""})))
 Text, Int = C.c_char_p, C.c_int
 
 

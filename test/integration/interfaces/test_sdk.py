@@ -54,14 +54,16 @@ def the_manual_runs(cluster):
     compile_line, output = re.search(r"\$ (cc .*)\n.*\n(.*\n)", page).groups()
     whole = "#include <poll.h>\n" + program.replace("sherd_disconnect(db);", "".join(pieces) + "sherd_disconnect(db);")
     lib = os.path.dirname(LIBRARY)
+    sanitize = SANITIZER and ("-fsanitize=address" if "libasan" in SANITIZER else "-fsanitize=thread")
     with tempfile.TemporaryDirectory() as folder:
+        Path(folder, "leaks").write_text("leak:libcares\n")  # c-ares never frees the host name.
         Path(folder, "sherd.pc").write_text("Name: sherd\nDescription:\nVersion: 0\n"
-                                            f"Libs: -Wl,--no-as-needed {SANITIZER} -L{lib} -lsherd -Wl,-rpath,{lib}\n"
+                                            f"Libs: {sanitize} -L{lib} -lsherd -Wl,-rpath,{lib}\n"
                                             f"Cflags: -I{ROOT}/client/include -Wall -Wextra -Werror\n")
         for source, expected in ((program, output), (whole, "/home: 2\norders: new\n")):
             Path(folder, "visits.c").write_text(source)
             got = subprocess.check_output(f"{compile_line} && ./visits sherd://{address(cluster)}", shell=True, cwd=folder, text=True,
-                                          env={**os.environ, "PKG_CONFIG_PATH": folder})
+                                          env={**os.environ, "PKG_CONFIG_PATH": folder, "LSAN_OPTIONS": f"suppressions={folder}/leaks"})
             assert got == expected, got
     with connect(cluster) as db:
         assert db.rows("TABLE visits ORDER BY 1") == [["/a", "0"], ["/b", "0"], ["/cart", "1"], ["/home", "2"]]
