@@ -698,6 +698,7 @@ class Manual(Care):
     """
 
     QUICK = "--tags", "configure,service,restart,verify", "--skip-tags", "certificates"
+    ACCOUNT_ID = "00000000-0000-4000-8000-000000000001"  # Each step has a new directory, but the first login binds the role to this id.
     site = 1
 
     def inventory(self):
@@ -732,7 +733,9 @@ class Manual(Care):
             with open("/proc/thread-self/ns/net") as own, open(f"/run/netns/{self.hosts[1].namespace}") as hosts:
                 expect(ctypes.CDLL(None).setns(hosts.fileno(), 0) == 0, "setns() has failed")
                 try:
-                    self.directory = stack.enter_context(slapd.Directory(certs, ["ann"], {"employees": ["ann"]}))
+                    self.directory = slapd.Directory(certs, ["ann"], {"employees": ["ann"]})
+                    self.directory.ids["ann"] = self.ACCOUNT_ID
+                    stack.enter_context(self.directory)
                     self.issuer = stack.enter_context(issuers.StandIn(self.key, certificate=f"{certs}/node.1"))
                     self.store = stack.enter_context(s3_store.Store(tls=tls))
                 finally:
