@@ -12,7 +12,7 @@ import threading
 
 from server import SHERDD, Server, await_that, expect, run_cases
 from sites import Pair
-from limits.test_survival import run, sqlstate
+from limits.test_survival import is_sanitized, run, sqlstate
 from operations.test_security import fails
 
 # A line whose segments nearly all cross each other. Its union has millions of nodes.
@@ -221,7 +221,8 @@ def memory():
             for sql in queries(conn, condition, ("on", "off") if "--long" in sys.argv and condition == NODING else ("off",)):
                 expect(sqlstate(conn, sql) == "53200", sql)
         expect(not workers(s), "a worker has kept its memory")
-        expect(run(conn, SMALL_WORK) == [(True,)], "the session has its memory back")
+        if not is_sanitized(s):  # With a sanitizer, the start of a worker alone can take more than the session's limit.
+            expect(run(conn, SMALL_WORK) == [(True,)], "the session has its memory back")
 
 
 def grids():

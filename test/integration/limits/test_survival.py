@@ -87,7 +87,7 @@ def many_sort_at_once():
 
 def is_sanitized(s):
     with open(f"/proc/{s.process.pid}/maps") as f:
-        return "libasan" in f.read()
+        return "san.so" in f.read()
 
 
 def rss_mb(s):

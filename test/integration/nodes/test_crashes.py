@@ -13,7 +13,7 @@ import psycopg2
 import psycopg2.extras
 
 from cluster import query
-from limits.test_survival import plant
+from limits.test_survival import is_sanitized, plant
 from nodes.test_rescue import Nodes
 from operations.test_security import make_certs, sherd
 from server import Server, await_that, expect, expect_text, run_cases
@@ -550,6 +550,9 @@ def main():
     chosen = [x for x in every if x.__name__ in sys.argv] or (every if "--long" in sys.argv else short)
     with contextlib.ExitStack() as stack:
         c = Planted(stack, 3)
+        if parallel_function in chosen and is_sanitized(c[1]):
+            print("skipped parallel_function: a sanitizer cannot follow the jump from a signal handler back to a fiber's stack")
+            chosen.remove(parallel_function)
         return run_cases([(x.__name__, lambda x=x: c.run(x)) for x in chosen])
 
 
