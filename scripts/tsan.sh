@@ -11,7 +11,9 @@ scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
 chmod a+rwxt "$scratch" # Some tests start a server as another user.
 export SHERD_LOOPS=${SHERD_LOOPS:-4} SHERD_LOOPS_SPREAD=1 SHERD_EAGER_RELAYS=1 SHERD_LONGEST_TURN_MS=15000 PYTHONDONTWRITEBYTECODE=1
-export TSAN_OPTIONS="ignore_noninstrumented_modules=1 log_path=$scratch/report"
+# The SDK's relay thread gets its tags through gRPC's queue, and api/grpc_sync.c does not annotate that order (GRPC_TAG_GIVE).
+echo 'race_top:^relay_main$' >"$scratch/suppressions"
+export TSAN_OPTIONS="ignore_noninstrumented_modules=1 suppressions=$scratch/suppressions log_path=$scratch/report"
 
 # The sanitizer's server, with the ordinary command line of SHERD_BIN.
 use_server() {
