@@ -24,14 +24,14 @@ use_server() {
 list_tests() { ctest --test-dir build/tsan -N "$@" | sed -n 's/^ *Test *#[0-9]*: //p'; }
 
 # The sanitizer makes a server five to ten times slower. So a script is left out if it measures time, or needs more than 6 s of
-# processor time without the sanitizer. Four of the tests that are named are about the size of stacks and of memory, which it changes.
+# processor time without the sanitizer. Five of the tests that are named are about the size of stacks and of memory, which it changes.
 # The other two create hundreds of shards or thousands of fences at once, which then takes longer than the server's own timeouts.
 # test_crashes is left out too, because the sanitizer reports the crashes that it plants.
 default_tests() {
     {
         list_tests -L unit
         list_tests -L integration -LE alone | grep -xFf <(awk '/^[a-z]/ && $2 <= 6 { sub(/\.asan$/, "", $1); print $1 }' test/costs/costs.txt)
-    } | grep -vxE 'test_(base_stack|depth|survival|soak|neighbours|reclaiming|crashes)'
+    } | grep -vxE 'test_(base_stack|depth|survival|soak|growth|neighbours|reclaiming|crashes)'
 }
 
 status=0
