@@ -10,6 +10,9 @@ by one, as for an upgrade (restart: SIGTERM, leaderships are handed over), or ki
 What the server may not let through: an error where nothing that a client did was wrong. Of a restart, none at all. Of a
 kill, 40001 for the block and for COPY of more than what the router keeps of one (docs/using/transactions.md). Every
 acknowledged load is there as a whole and once, a refused one is not. Exit code 1 if not.
+
+The test needs an idle machine. The large COPY cannot be replayed, and a node that gets SIGTERM waits only 5 s for it
+(docs/reference/node-behavior.md). Each error and each stop is printed with its times, to show whether that wait ran out.
 """
 import argparse
 import os
@@ -28,10 +31,15 @@ from nodes import Cluster
 DEADLINE = 120.0
 LOADS = {"copy": 20000, "bigcopy": 120000, "block": 3000, "insert": 20000}  # rows of each
 PAD = "x" * 160
+STARTED = time.monotonic()
+
+
+def report(begin, text):
+    print(f"  {begin - STARTED:.1f} to {time.monotonic() - STARTED:.1f} s: {text}", flush=True)
 
 
 class Refused(Exception):
-    """SQLSTATE and message."""
+    """SQLSTATE, message, and the whole error with its detail and hint."""
 
 
 class Loader(threading.Thread):
@@ -66,8 +74,10 @@ class Loader(threading.Thread):
         except (psycopg2.Error, client.Timeout) as e:
             kind, text = client.outcome(session, e)
             (self.unknown if kind == "info" else self.refused).append((n, text, " ".join(str(e).split())[:200]))
+            report(begin, f"{self.kind} {n}: {str(e).strip()}")
         except Refused as e:
-            (self.unknown if e.args[0].startswith(client.UNSURE) else self.refused).append((n, *e.args))
+            (self.unknown if e.args[0].startswith(client.UNSURE) else self.refused).append((n, *e.args[:2]))
+            report(begin, f"{self.kind} {n}: {e.args[2]}")
         finally:
             session.close()
 
@@ -80,7 +90,7 @@ class Loader(threading.Thread):
                            timeout=DEADLINE, check=False)
         if r.returncode != 0:
             found = re.search(r"(?:ERROR|FATAL): +(\w{5}): (.*)", r.stderr)
-            raise Refused(*(found.groups() if found else ("08006", r.stderr.strip())))
+            raise Refused(*(found.groups() if found else ("08006", r.stderr.strip())), r.stderr.strip())
 
     bigcopy = copy
 
@@ -95,10 +105,12 @@ class Loader(threading.Thread):
 
 
 def restart(node, cluster, how):
+    begin = time.monotonic()
     if how == "kill":
         node.kill()
     else:
         node.terminate(30)
+    report(begin, f"node {node.number} stops ({how})")
     node.start()
     cluster.wait_ready(60, [node])
 
