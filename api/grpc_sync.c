@@ -172,6 +172,7 @@ static struct operation *begin(struct grpc_poller *p, struct operation *op)
     p->pending++;
     op->is_pending = true;
     op->next = NULL;
+    GRPC_TAG_GIVE(op);
     return op;
 }
 
@@ -228,6 +229,7 @@ static void *relay_main(void *arg)
             return NULL;
         }
         struct operation *op = event.tag;
+        GRPC_TAG_TAKE(op);
         pthread_mutex_lock(&p->lock);
         op->next = p->completed;
         p->completed = op;

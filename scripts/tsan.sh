@@ -11,9 +11,7 @@ scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
 chmod a+rwxt "$scratch" # Some tests start a server as another user.
 export SHERD_LOOPS=${SHERD_LOOPS:-4} SHERD_LOOPS_SPREAD=1 SHERD_EAGER_RELAYS=1 SHERD_LONGEST_TURN_MS=15000 PYTHONDONTWRITEBYTECODE=1
-# The SDK's relay thread gets its tags through gRPC's queue, and api/grpc_sync.c does not annotate that order (GRPC_TAG_GIVE).
-echo 'race_top:^relay_main$' >"$scratch/suppressions"
-export TSAN_OPTIONS="ignore_noninstrumented_modules=1 suppressions=$scratch/suppressions log_path=$scratch/report"
+export TSAN_OPTIONS="ignore_noninstrumented_modules=1 log_path=$scratch/report"
 
 # The sanitizer's server, with the ordinary command line of SHERD_BIN.
 use_server() {
@@ -25,7 +23,7 @@ list_tests() { ctest --test-dir build/tsan -N "$@" | sed -n 's/^ *Test *#[0-9]*:
 
 # The sanitizer makes a server five to ten times slower. So a script is left out if it measures time, or needs more than 6 s of
 # processor time without the sanitizer. Five of the tests that are named are about the size of stacks and of memory, which it changes.
-# The other two create hundreds of shards or thousands of fences at once, which then takes longer than the server's own timeouts.
+# Two others create hundreds of shards or thousands of fences at once, which then takes longer than the server's own timeouts.
 # test_crashes is left out too, because the sanitizer reports the crashes that it plants.
 default_tests() {
     {
