@@ -94,4 +94,5 @@ def generate(seed, uses_temporary):
         create = [sql for sql in create if "DETACH" not in sql]
     proof = ["SELECT id FROM $t WHERE $c = $v", "INSERT INTO $t (id, $c) VALUES (<1|7>, $v) RETURNING a::text, b::text",
              "SELECT c, g::regclass FROM @.numbered", "INSERT INTO @.lodger VALUES (2); SELECT id FROM @.lodger"]
-    return Feature(f"seed {seed}", [fill(*x) for x in enumerate(create)], [fill(0, sql) for sql in proof], is_random=True)
+    return Feature(f"seed {seed}", [fill(*x) for x in enumerate(create)], [fill(0, sql) for sql in proof], is_random=True,
+                   unchecked=["lodger_id_check"])
