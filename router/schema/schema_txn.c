@@ -759,7 +759,10 @@ static struct status *finish_table(struct schema_txn *s, struct slice value, uin
             t->indexes[i]->usable_from = commit;
         }
     }
-    TRY(s->keeps_rows ? note_truncation(s, t) : NULL);
+    /* A subscription that closes the table to other writers, or opens it, keeps its history too. */
+    const Sherd__V1__TableDesc *old = catalog_table_by_id(s->base, t->id);
+    bool changes_writers = old != NULL && old->read_only_for != t->read_only_for;
+    TRY(s->keeps_rows || changes_writers ? note_truncation(s, t) : NULL);
     *out = pb_pack_in(t, s->arena);
     return NULL;
 }

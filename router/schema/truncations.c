@@ -21,6 +21,7 @@ static struct status *differs_only_in_keys(struct arena *a, const Sherd__V1__Tab
     copy->readable_since = old->readable_since;
     copy->changing_job = old->changing_job;
     copy->readable_job = old->readable_job;
+    copy->read_only_for = old->read_only_for; /* It does not concern readers. */
     copy->next_index_id = old->next_index_id;
     for (size_t i = 0; i < old->n_indexes; i++) {
         copy->indexes[i]->index_id = old->indexes[i]->index_id;
