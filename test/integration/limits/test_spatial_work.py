@@ -10,6 +10,8 @@ import struct
 import sys
 import threading
 
+import psycopg2
+
 from server import SHERDD, Server, await_that, expect, run_cases
 from sites import Pair
 from limits.test_survival import is_sanitized, run, sqlstate
@@ -25,7 +27,8 @@ HULLS_COVER = """SELECT bool_and(ST_Covers(ST_ConcaveHull(g, 0.5), g))
                  FROM (SELECT ST_Collect(ST_Point(i * 10, 0.1 * sin(i * i * k))) g
                        FROM generate_series(1, 8) i, generate_series(1, 10) k GROUP BY k) tracks"""
 HAS_NEW_GEOS = pathlib.Path(SHERDD).parents[1].joinpath("lib/sherd/spatial/libgeos.so.3.13.1").exists()
-SMALL_WORK = "SELECT ST_NPoints(ST_Intersection(ST_Buffer(ST_MakePoint(0, 0), 1, 99), ST_Buffer(ST_MakePoint(1, 0), 1, 99))) > 99"
+# Without random(), a cached plan would hold the result, and no worker would be needed.
+SMALL_WORK = "SELECT ST_NPoints(ST_Intersection(ST_Buffer(ST_Point(0 * random(), 0), 1, 99), ST_Buffer(ST_Point(1, 0), 1, 99))) > 99"
 
 
 def connect(s):
@@ -55,20 +58,31 @@ def workers(s):
 
 
 def ticks(worker):
-    """Its CPU time, or None once it has ended."""
+    """Its CPU time, or None once it has ended. A zombie keeps its socket open until its other threads have ended too."""
     with contextlib.suppress(OSError):
         fields = (worker / "stat").read_text().rpartition(")")[2].split()
-        return None if fields[0] == "Z" else int(fields[11]) + int(fields[12])
+        state, threads = fields[0], int(fields[17])
+        return None if state == "Z" and threads <= 1 else int(fields[11]) + int(fields[12])
     return None
 
 
 def begin(s, conn, sql):
     """Returns the worker that computes the statement, and a function that waits for its SQLSTATE."""
-    before, states = {w: ticks(w) or 0 for w in workers(s)}, []
-    thread = threading.Thread(target=lambda: states.append(sqlstate(conn, sql)))
+    before, ends = {w: ticks(w) or 0 for w in workers(s)}, []
+
+    def execute():
+        try:
+            ends.append(("00000", run(conn, sql)))
+        except psycopg2.Error as e:
+            ends.append((e.pgcode, str(e)))
+
+    def busy_worker():
+        expect(not ends, f"{sql} ended before a worker was seen to compute it: {ends}")
+        return next((w for w in workers(s) if (ticks(w) or 0) > before.get(w, 0) + 5), None)
+
+    thread = threading.Thread(target=execute)
     thread.start()
-    busy = await_that(lambda: [w for w in workers(s) if (ticks(w) or 0) > before.get(w, 0) + 5], f"a worker computes {sql}")
-    return busy[0], lambda: thread.join() or states[0]
+    return await_that(busy_worker, f"a worker computes {sql}"), lambda: thread.join() or ends[0][0]
 
 
 def cancels():
