@@ -13,7 +13,7 @@ OWN_NODE_ID = 999
 
 
 class NotLeader(Failed):
-    pass
+    """The node does not lead, or stopped leading during the call. Any of the requests may have been applied."""
 
 
 def varint(n):
@@ -57,7 +57,7 @@ def call(grpc_port, method, requests):
                 envelopes.put(encode(*((2, encode((1, first + i + 1), (2, method), (3, q))) for i, q in enumerate(some))))
                 while len(replies) < first + len(some):
                     for answer in (dict(decode(v)) for k, v in decode(next(stream)) if k == 3):
-                        if b"not the leader" in answer.get(3, b""):
+                        if any(text in answer.get(3, b"") for text in (b"not the leader", b"leadership was lost")):
                             raise NotLeader(f"the node at port {grpc_port} does not lead")
                         expect(3 not in answer, f"method {method} has failed: {answer.get(3)}")
                         replies.append(dict(decode(answer.get(2, b""))))
@@ -79,7 +79,9 @@ def take_ids(grpc_port, count):
 
 def skip_ids(grpc_port, up_to):
     """Routers go on with the ids that they have reserved, and then with this one."""
-    take_ids(grpc_port, up_to - take_ids(grpc_port, 1) - 1)
+    left = up_to - take_ids(grpc_port, 1) - 1
+    if left > 0:  # An attempt that raised NotLeader may have taken them all.
+        take_ids(grpc_port, left)
 
 
 def leave_fences(grpc_port, shard_id, table_ids):
