@@ -105,10 +105,11 @@ def crashes():
         conn, other = connect(s.start()), s.connect()
         expect(run(conn, "SELECT ST_Intersects(g, 'POINT(9 9)') FROM t") == [(False,)] and not workers(s), "no worker is needed yet")
         worker, outcome = begin(s, other, f"SELECT {UNINTERRUPTIBLE} FROM t")
+        # A slow worker may still be reading its libraries. An inherited descriptor would stay open.
+        await_that(lambda: sorted(os.listdir(worker / "fd")) == ["0", "1", "2"], "it has no descriptor of the server")
         worker_id = int(worker.name)
         os.kill(worker_id, signal.SIGSTOP)  # This saves CPU time.
         expect(b"hunter2" not in (worker / "environ").read_bytes(), "it has the server's environment")
-        expect(sorted(os.listdir(worker / "fd")) == ["0", "1", "2"], "it has descriptors of the server")
         expect("libgeos" not in pathlib.Path(f"/proc/{s.process.pid}/maps").read_text(), "the server has loaded GEOS")
         run(conn, f"INSERT INTO t VALUES (2, {TRACK})")
         for sql in (*queries(conn, "id = 2 AND ST_IsEmpty(ST_ConcaveHull(g, 0.5))", ["on"]), f"SELECT ST_ConcaveHull({TRACK}, 0.5)",
