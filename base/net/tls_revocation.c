@@ -143,6 +143,9 @@ struct status *tls_read_revocations(X509_STORE *store, STACK_OF(X509) * authorit
     struct status *st = read_open_file(fd, &bytes);
     close(fd);
     TRY(st);
+    if (bytes.len == 0) { /* The file was truncated after its size was checked. */
+        return status_new(INVALID, "it is empty");
+    }
     TRY(text_file_drop_mark(path, (char *)bytes.data, &bytes.len));
     struct revocations found = {.expires_s = INT64_MAX};
     TRY(add_lists(store, authorities, buf_slice(&bytes), &found));

@@ -5,14 +5,17 @@
 #include "base/tcp.h"
 
 #include "base/buf.h"
+#include "net/tls_openssl.h"
 
 #include "cmocka_all.h"
 
 #include <arpa/inet.h>
 #include <netinet/tcp.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 enum { LARGE = 3 << 20 };
@@ -436,9 +439,40 @@ static void many_streams_write_in_one_turn(void **state)
 
 #define T(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
+static int truncated_after_fstat = -1;
+
+int __real_fstat(int fd, struct stat *out);
+int __wrap_fstat(int fd, struct stat *out);
+int __wrap_fstat(int fd, struct stat *out)
+{
+    int result = __real_fstat(fd, out);
+    if (truncated_after_fstat >= 0) {
+        assert_int_equal(ftruncate(truncated_after_fstat, 0), 0);
+    }
+    return result;
+}
+
+static void a_revocation_list_truncated_while_it_is_read_is_refused(void **state)
+{
+    (void)state;
+    char path[] = "/tmp/sherd-crl-XXXXXX";
+    int fd = mkstemp(path);
+    assert_int_equal(write(fd, "x", 1), 1);
+    struct revocations found;
+    truncated_after_fstat = fd;
+    struct status *st = tls_read_revocations(NULL, NULL, path, &found);
+    truncated_after_fstat = -1;
+    close(fd);
+    unlink(path);
+    assert_non_null(st);
+    assert_string_equal(st->message, "it is empty");
+    status_free(st);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_revocation_list_truncated_while_it_is_read_is_refused),
         T(what_is_sent_comes_back),
         T(a_host_name_is_resolved),
         T(large_writes_arrive_whole_and_drain),
