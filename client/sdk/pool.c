@@ -25,10 +25,11 @@ struct sherd_pool {
 sherd_error *sherd_pool_create(const struct sherd_options *options, int size_max,
                                sherd_pool **out_pool)
 {
+    if (size_max <= 0) {
+        return to_error(status_new(INVALID, "a pool cannot have %d connections", size_max));
+    }
     struct cluster *k = NULL;
-    struct status *st = size_max > 0
-                            ? cluster_create(options, &k)
-                            : status_new(INVALID, "a pool cannot have %d connections", size_max);
+    struct status *st = cluster_create(options, &k);
     if (st != NULL) {
         return to_error(st);
     }

@@ -1,6 +1,7 @@
 /* See directory_account.h. */
 #include "directory_account.h"
 
+#include "base/check.h"
 #include "base/mem.h"
 #include "base/scoped.h"
 #include "ddl/access/role_label.h"
@@ -351,6 +352,7 @@ struct status *account_ask(struct account *q, struct directory_link *link)
     } else {
         q->dn = mem_printf("%s%s%s", rule->prefix, q->user, rule->suffix);
     }
+    ASSERT(q->dn != NULL);
     TRY(status_wrap(directory_link_bind(link, q->dn, q->password), "bind as \"%s\"", q->dn));
     directory_link_set_deadline(link, q->deadline_ms);
     if (q->subject.len == 0) {

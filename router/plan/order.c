@@ -168,10 +168,11 @@ struct order_wish wish_below_limit(struct planner *p, const struct order_wish *w
     struct order_wish below = {.limit = estimate_taken(limit->limit, limit->offset)};
     bool has_order = limit->limit == NULL && limit->left->kind == REL_SORT && wish != NULL &&
                      wish_met_by_sort(p, wish, limit->left) == wish->n;
-    if (has_order ? wish->limit > 0 : rows_wished(wish) > 0) {
+    double wished = has_order ? wish->limit : rows_wished(wish);
+    if (wished > 0) {
         const struct expr rows = {.kind = EXPR_CONST,
                                   .type = TYPE_INT8,
-                                  .value = datum_int((int64_t)fmin(wish->limit, INT32_MAX))};
+                                  .value = datum_int((int64_t)fmin(wished, INT32_MAX))};
         double taken = estimate_taken(&rows, limit->offset);
         below.limit = below.limit > 0 ? fmin(below.limit, taken) : taken;
     }

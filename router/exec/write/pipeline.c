@@ -200,6 +200,7 @@ static struct status *check_conditions(struct run *r, const struct table_write *
             TRY(first_failing(r, t->check_exprs[c], rows, false, &i));
         }
         if (i >= 0) {
+            ASSERT(t->checks[c] != NULL); /* A domain's condition ends in OR true. */
             const char *name = t->checks[c]->name;
             struct status *st = status_sql(
                 CONSTRAINT, "23514", "new row for relation \"%s\" violates check constraint \"%s\"",

@@ -161,7 +161,7 @@ struct status *proj_link_load(const struct proj_library **out)
 static FUNC(read_spheroid)
 {
     const struct proj_library *lib;
-    PJ_CONTEXT *context;
+    PJ_CONTEXT *context = NULL;
     TRY(proj_link_load(&lib));
     TRY(proj_link_context(&context));
     struct known_spheroid *wanted = ARENA_NEW(ctx->arena, struct known_spheroid);

@@ -171,6 +171,7 @@ struct status *transform_between(const struct type_io *io, const struct crs *fro
     w.transformation = pool_take(from, to);
     if (w.transformation == NULL) {
         TRY(make(w.lib, from, to, &w.transformation));
+        ASSERT(w.transformation != NULL);
     }
     (void)w.lib->proj_errno_reset(w.transformation->operation); /* All share one context. */
     struct status *st = geom_each_run(g, transform_run, &w);

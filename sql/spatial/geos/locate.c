@@ -4,6 +4,8 @@
  */
 #include "locate.h"
 
+#include "base/check.h"
+
 #include <float.h>
 #include <math.h>
 
@@ -148,6 +150,7 @@ static struct status *is_in_ring(struct subject *s, struct ring *r, double x, do
     struct ray ray = {.subject = s, .ring = r, .x = x, .y = y};
     if (r->tree == NULL) {
         TRY(make_tree(s, r));
+        ASSERT(r->tree != NULL);
     }
     TRY(cross(&ray, 1));
     *out = ray.is_on_ring ? !wants_interior : ray.is_inside;

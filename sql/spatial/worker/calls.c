@@ -160,8 +160,8 @@ struct status *spatial_worker_eval(struct eval_ctx *ctx, const struct operand *o
         local.memo.value = NULL;
     }
     ASSERT(ctx->call->nargs <= WIRE_ARGS_MAX);
+    struct datum args[WIRE_ARGS_MAX] = {0};
     for (int k = first; k < end; k++) {
-        struct datum args[WIRE_ARGS_MAX];
         for (int i = 0; i < ctx->call->nargs; i++) {
             args[i] = *operand_at(&operands[i], k);
         }
