@@ -354,7 +354,9 @@ static void arm_idle_timer(struct conn *c)
     uint64_t ms = session_idle_ms(c->session, &why);
     status_free(why);
     if (ms > 0) {
-        timer_start(c->pg->loop, &c->timer, ms_to_ns(ms));
+        /* Timers count from the start of the loop's turn, which may have been long ago. */
+        uint64_t turn = loop_now_ns(c->pg->loop);
+        timer_start(c->pg->loop, &c->timer, loop_clock_ns(c->pg->loop) - turn + ms_to_ns(ms));
     }
 }
 

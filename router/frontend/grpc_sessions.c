@@ -36,6 +36,7 @@ struct remote_session {
     struct session *session;
     struct fmutex mutex;
     uint64_t used_ns;
+    uint64_t timeout_ns;  /* when a timeout ends it if no request comes, or 0 */
     int users;            /* requests that hold or wait for it */
     struct status *ended; /* why it was ended from outside, or NULL */
     struct hold *hold;    /* or NULL */
@@ -220,9 +221,18 @@ static void remove_session(struct fiber *f, struct grpc_sessions *v, struct remo
     mem_free(r);
 }
 
+static void begin_idling(struct grpc_sessions *v, struct remote_session *r)
+{
+    struct status *why;
+    uint64_t ms = session_idle_ms(r->session, &why);
+    status_free(why);
+    r->used_ns = loop_now_ns(v->loop);
+    r->timeout_ns = ms != 0 ? loop_clock_ns(v->loop) + ms_to_ns(ms) : 0;
+}
+
 static void leave(struct fiber *f, struct grpc_sessions *v, struct remote_session *r)
 {
-    r->used_ns = loop_now_ns(v->loop);
+    begin_idling(v, r);
     r->is_closed |= r->ended != NULL || session_is_lost(r->session);
     if (r->is_notified) {
         wake_hold(r);
@@ -253,12 +263,8 @@ static struct remote_session *find_idle(const struct grpc_sessions *v)
         if (r->users > 0) {
             continue;
         }
-        struct status *why;
-        uint64_t ms = session_idle_ms(r->session, &why);
-        if (r->ended == NULL && ms != 0 && now - r->used_ns > ms_to_ns(ms)) {
-            r->ended = why;
-        } else {
-            status_free(why);
+        if (r->ended == NULL && r->timeout_ns != 0 && now >= r->timeout_ns) {
+            session_idle_ms(r->session, &r->ended);
         }
         uint64_t most = r->is_orphan && may_block_others(r->session) ? ORPHAN_MS : IDLE_MS;
         if (r->ended != NULL || (r->hold == NULL && now - r->used_ns > ms_to_ns(most))) {
@@ -339,7 +345,7 @@ struct status *grpc_session_open(struct fiber *f, struct router *router, void *c
     }
     fmutex_init(&r->mutex);
     cond_init(&r->feed.changed);
-    r->used_ns = loop_now_ns(v->loop);
+    begin_idling(v, r);
     set_u64(r->handle, loop_random(v->loop));
     set_u64(r->handle + 8, loop_random(v->loop));
     r->handle[0] = (uint8_t)loop_index(v->loop);

@@ -357,7 +357,8 @@ uint64_t session_idle_ms(struct session *s, struct status **out)
     uint64_t ms = session_in_block(s) ? settings_values(s)->idle_in_transaction_ms : 0;
     uint64_t end = session_txn_deadline(s), now = loop_clock_ns(s->router->loop);
     uint64_t left = end == 0 ? UINT64_MAX : end > now ? (end - now) / 1000000 + 1 : 1;
-    if (left != UINT64_MAX && (ms == 0 || left < ms)) {
+    /* Callers ask again for the error when the time is over, so it names the timeout that has passed. */
+    if (end != 0 && (ms == 0 || end <= now)) {
         *out = status_sql(TIMEOUT, "25P04", "terminating connection due to transaction timeout");
         return left;
     }
@@ -365,7 +366,7 @@ uint64_t session_idle_ms(struct session *s, struct status **out)
         *out = status_sql(TIMEOUT, "25P03",
                           "terminating connection due to idle-in-transaction timeout");
     }
-    return ms;
+    return left < ms ? left : ms;
 }
 
 void session_notice(struct session *s, struct status *st, const char *severity)

@@ -124,6 +124,11 @@ def idle_timeouts(c):
     ended(c.port, f"SET idle_in_transaction_session_timeout = '200ms'; {write}", "25P03", 0.2)
     ended(c.port, f"SET transaction_timeout = '3s'; {write}", "25P04", 3)
     ended(c.port, f"SET transaction_timeout = '3s'; SET idle_in_transaction_session_timeout = '1h'; {write}", "25P04", 3)
+    # The error names the timeout that has passed, also if the other one is near.
+    w, begin = Wire(c.port, timeout=30), time.monotonic()
+    w.rows("SET transaction_timeout = '3s'; SET idle_in_transaction_session_timeout = '1600ms'; BEGIN")
+    check(fields(w.message()[1])["C"] == "25P03" or time.monotonic() - begin >= 3, True, "whether the earlier timeout is named")
+    w.close()
     # A pipeline that waits for its Sync is not idle, but its transaction's time runs.
     w = Wire(c.port, timeout=30)
     w.send(*w.statement("UPDATE t SET v = -1 WHERE id = 2"),
@@ -186,9 +191,11 @@ def over_grpc(c):
     # A silent session with an open transaction ends by its timeout, and its locks with it.
     for setting in ("idle_in_transaction_session_timeout", "transaction_timeout"):
         s = session(**{setting: "3s"})
+        begin = time.monotonic()
         run(s, "BEGIN; UPDATE t SET v = 0 WHERE id = 3")
         until_held(c)
         until_free(c, 10, f"after the {setting} of a gRPC session")
+        check(time.monotonic() - begin >= 3, True, f"whether a gRPC session has lasted for its {setting}")
         fails("08003", s, "SELECT 1")
     # A transaction that is at work when its time is over; outside of one the idle timeout of transactions is none.
     s = session(transaction_timeout="400ms", idle_in_transaction_session_timeout="100ms")
