@@ -143,10 +143,12 @@ def random_writes(c):
 
 def filters_and_joins(c):
     conn, rng = connect(c), random.Random(3)
-    create(conn, "chunks", rng, "WITH (autovacuum_enabled = off, sharding = 'hash', shards = 2)")
+    rows = 2 * ROWS  # With fewer, reading the table costs no more than the search for a join does.
+    create(conn, "chunks", rng, "WITH (autovacuum_enabled = off, sharding = 'hash', shards = 2)", rows)
     query(conn, f"""INSERT INTO chunks VALUES (-1, 77, NULL), (-2, 77, array_fill(0, ARRAY[{DIMS}])), (-3, 77, '{point(rng)}');
         CREATE TABLE kinds AS SELECT k, k % 25 = 0 AS is_rare FROM generate_series(0, 60) k; ALTER TABLE kinds ADD PRIMARY KEY (k);
-        CREATE INDEX ON chunks USING hnsw (v vector_cosine_ops); ANALYZE chunks, kinds""")
+        CREATE INDEX ON chunks USING hnsw (v vector_cosine_ops)""")
+    query(conn, "ANALYZE chunks, kinds")  # In the transaction above, it would be repeated in the background a second later.
     distance = f"v <=> '{point(rng)}'"
     for rest in ("WHERE kind < 25", "WHERE kind = 3", "WHERE kind = 77", "WHERE kind = 99", "WHERE id BETWEEN 10 AND 16",
                  f"WHERE {distance} < 0.03", f"WHERE 1 - ({distance}) > 0.97", f"WHERE {distance} > 0.9",
@@ -158,7 +160,7 @@ def filters_and_joins(c):
             expect(compare(conn, sql) >= 0.7, f"low recall: {sql}")
     in_order = f"SELECT id FROM chunks ORDER BY {distance}"
     expect(exactly(conn, f"{in_order} LIMIT 7") == query(conn, in_order)[:7], "top-N in the shards differs from a sort")
-    compare(conn, f"SELECT id, {distance} FROM chunks ORDER BY 2 LIMIT {ROWS + 3}")
+    compare(conn, f"SELECT id, {distance} FROM chunks ORDER BY 2 LIMIT {rows + 3}")
     for rest in ("WHERE kind < 25", "JOIN kinds ON k = kind", f"WHERE {distance} < 0.001"):
         read = keys_read(conn, f"SELECT id FROM chunks {rest} ORDER BY {distance} LIMIT 3")
         expect(read < ROWS / 2, f"{rest}: {read} keys read")
@@ -166,7 +168,7 @@ def filters_and_joins(c):
                 f"WITH q AS (SELECT '{point(rng)}'::vector AS x) SELECT id, v <=> x FROM chunks, q ORDER BY 2 LIMIT 3"):
         expect(compare(conn, sql) >= 0.7 and keys_read(conn, sql) < ROWS / 2, sql)
     counted = query(conn, f"SELECT count(*) OVER (), rank() OVER (ORDER BY {distance} DESC) FROM chunks ORDER BY {distance} LIMIT 1")
-    expect(counted == [(ROWS + 3, ROWS + 3)], f"windows over all rows: {counted}")
+    expect(counted == [(rows + 3, rows + 3)], f"windows over all rows: {counted}")
     search = f"EXPLAIN (COSTS OFF) SELECT id FROM chunks ORDER BY {distance} LIMIT 1"
     expect("Vector Index Scan on chunks using chunks_v_idx" in str(query(conn, search)), query(conn, search))
     expect("Shard Top-N" in str(exactly(conn, search)), exactly(conn, search))
