@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 """Rows that move to new keys beside their writers: test_reshard.py [CASE...]"""
 import concurrent.futures
+import glob
 import sys
 
 from cluster import query
@@ -159,6 +160,10 @@ def by_itself(_):
         for name in "shared", "plain":
             for i in range(0, 5000, 500):
                 query(conn, f"INSERT INTO {name} SELECT generate_series({i}, {i + 499}), gen_random_bytes(1000)")
+        # Sizes count only flushed data. The stores of further loops have larger memtables than these rows fill, and a restart flushes them.
+        if glob.glob(f"{s.dir}/data/state.*"):
+            s.stop()
+            conn = s.start().connect()
         await_that(lambda: one(conn, "SELECT count(*) FROM sherd_table_shards WHERE tablename = 'plain'") > 4, "buckets are cut", 150)
         await_that(lambda: "shards=3" not in options(conn, "shared"), "shared buckets are doubled", 150)
         same([(5000, 1)], query(conn, "SELECT count(*), count(near.id) FROM shared LEFT JOIN near USING (id)"))
