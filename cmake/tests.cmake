@@ -91,6 +91,7 @@ function(sherd_add_test name)
   endif()
   if("unit" IN_LIST A_LABELS OR name IN_LIST SHERD_QUICK_TESTS)
     list(APPEND A_LABELS quick ci)
+    list(APPEND A_ENVIRONMENT SHERD_QUICK_TEST=1) # test/integration/conda.py
   elseif(DEFINED SHERD_COST_${name} OR NOT is_sanitized)
     list(APPEND A_LABELS ci)
   endif()

@@ -16,6 +16,8 @@ def is_installed(environment):
 
 def bin_folder(environment):
     """The environment's folder of programs. If it is missing, the test ends here: as skipped, or as failed if CI is true."""
+    if os.environ.get("SHERD_QUICK_TEST"):
+        sys.exit(f"A test of test/quick.txt cannot use {environment}, because scripts/test.sh installs it only for the longer tests.")
     if not is_installed(environment):
         print(f"This test needs {ROOT}/{environment}. Install micromamba, and run scripts/install-packages.sh --tests.", flush=True)
         sys.exit(1 if os.environ.get("CI") == "true" else SKIPPED)
