@@ -38,6 +38,7 @@ enum {
     ASK_PATIENCE_MS = 2000,
     YIELD_PATIENCE_MS = 10000,
     LOST_YIELD_PATIENCE_MS = 1000, /* for a site that has just not answered */
+    REJOIN_PATIENCE_MS = 10000,
 };
 
 struct statement {
@@ -138,6 +139,40 @@ static bool await_yield(struct fiber *f, struct router *r, uint64_t patience_ms)
     return !must_tell;
 }
 
+static struct status *ask_until_rejoined(struct fiber *f, struct router *r,
+                                         const Sherd__V1__SiteDesc *site)
+{
+    for (struct retry retry = {0};;) {
+        SCOPED_CHANGE(d, f, r);
+        Sherd__V1__SiteDesc *other = NULL;
+        TRY(order_send(&d, site, ORDER(ASK), &other));
+        if (other->role != ROLE(REJOINING)) {
+            return other->role == ROLE(DEMOTED) ? REFUSE("it cannot rejoin by itself") : NULL;
+        }
+        TRY(retry_pause(f, &retry));
+    }
+}
+
+/* The last step of a switchover. This site already accepts writes, so a failure is only a warning. */
+static void await_rejoin(struct fiber *f, struct statement *x, const Sherd__V1__SiteDesc *site)
+{
+    struct router *r = session_router(x->session);
+    uint64_t limit_ns = loop_clock_ns(r->loop) + ms_to_ns(REJOIN_PATIENCE_MS);
+    uint64_t deadline = fiber_set_deadline(f, earlier_time(fiber_deadline(f), limit_ns));
+    struct status *cause = ask_until_rejoined(f, r, site);
+    fiber_set_deadline(f, deadline);
+    if (cause == NULL) {
+        return;
+    }
+    struct status *st = status_detail(
+        status_sql(INVALID, "01000", "the old primary has not confirmed that it is the standby"),
+        "The cause was: %s.", cause->message);
+    status_free(cause);
+    session_notice(x->session,
+                   status_hint(st, "It is read-only. Run \"sherd standby status\" there."),
+                   "WARNING");
+}
+
 static struct status *given_up(const struct statement *x, struct arena *a,
                                const struct site_status *s)
 {
@@ -195,6 +230,9 @@ static struct status *finish_promotion(struct fiber *f, struct statement *x)
     bool is_over = x->was_primary && (!change->must_tell || change->promoted == 0);
     if (is_over && x->at == UINT64_MAX) {
         NOTICE(x, "this site is the primary");
+        if (change->is_switchover && s.stored != 0 && s.stored == change->promoted) {
+            await_rejoin(f, x, s.site); /* It has reported no mark since the switchover. */
+        }
         return NULL;
     }
     NOTICE(x, "this site is the primary, and has %s commits up to %s (%" PRIu64 ")",
@@ -238,6 +276,8 @@ static struct status *finish_promotion(struct fiber *f, struct statement *x)
                             ? "Isolate it from its clients, for it may still take writes."
                             : "It is read-only."),
             "WARNING");
+    } else if (change->is_switchover) {
+        await_rejoin(f, x, s.site);
     }
     return NULL;
 }

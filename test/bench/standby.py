@@ -184,7 +184,7 @@ def roles(table: Table, args: argparse.Namespace) -> None:
         write = "UPDATE pgbench_branches SET bbalance = bbalance + 1"
         query(a.conn, write)
         seconds, _, _ = spent(both, lambda: (query(b.conn, f"ALTER STANDBY SWITCHOVER '{b.connection}'"), query(b.conn, write)))
-        table.add("switchover, from the command to the first write", f"{number(seconds)} s")
+        table.add("switchover, with the rejoin and a first write", f"{number(seconds)} s")
         a.conn = a.cluster.connect()
         catch_up(b, a)
         b.link.cut()

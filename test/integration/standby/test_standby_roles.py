@@ -26,6 +26,7 @@ from postgres import Postgres
 from server import Server, await_that, expect, expect_text
 from site_commands import PATIENCE_S, Load, Site, begin_job, failure, kept_by, nowhere, pair, run_chosen, same, site, start_later, writers
 from sites import Link, one
+from slow_disk import SlowDisk
 from operations.test_security import make_certs
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
@@ -180,7 +181,7 @@ def interruptions(stack):
             crash_in_switchover(a, b, point)
             b.start()
             b.standby("switchover")
-            a.becomes(role="standby")
+            same(a.status()["role"], "standby")
             a, b = b, a
 
         crash_in_switchover(a, b, "STANDBY_DEMOTED")  # The standby is lost in the middle.
@@ -233,6 +234,19 @@ def start_from_before_switchover(a, b):
     await_that(lambda: "replaced" in {s.status().get("state") for s in (a, b)}, "a site has yielded", PATIENCE_S)
     same((writers(a), writers(b), a.lost()), (0, 1, []))
     expect_text(a.standby("rejoin", "--discard", code=1), "erase this cluster")
+
+
+def slow_rejoin(stack):
+    """A switchover returns when the old primary is the standby, even if its disk is slow."""
+    a, b = pair(stack, Load.SETUP)
+    a.nodes.stop()
+    disk = stack.enter_context(SlowDisk(a.nodes.data))
+    a.nodes.environment.update(disk.environment)
+    a.start()
+    disk.set(sync_us=80000)
+    said = b.standby("switchover")
+    same(json.loads(a.sherd("status", "--json").stdout)["standby"]["role"], "standby")
+    expect("WARNING" not in said, said)
 
 
 def hold_in_outage(stack):
@@ -658,7 +672,7 @@ def main():
     slow = [interruptions, failing_link, unfinished_work, neighbours, silent_primary, late_standby, idle_source, scheduled_jobs,
             unfinished_copy, cancelled, ended_pair, unfinished_move, unfinished_backup, earlier_moments, forgotten_demotion,
             hold_in_outage, fast_clock, slow_clock, long_demotion, default_role, resumed_primary, snapshot_before_start,
-            run_in_abandoned_switchover, playbook, endurance]
+            run_in_abandoned_switchover, slow_rejoin, playbook, endurance]
     return run_chosen(quick, slow, args)
 
 
