@@ -33,6 +33,9 @@ static const char *pause_of(const struct node *n)
     if (!n->is_up) {
         return "this node is starting";
     }
+    if (n->router != NULL && router_delays_logins(n->router)) {
+        return "this node waits to hear whether the other site has been promoted";
+    }
     return n->is_draining ? "this node is being drained" : NULL;
 }
 

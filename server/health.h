@@ -5,6 +5,7 @@
  *   starts, stops or drains                  200     503     not serving   57P03
  *   gets no answers to its heartbeats        200     503     not serving   57P03
  *   a loop has stopped turning               503     503     not serving   57P03
+ *   awaits the other site after the start    200     503     not serving   delayed
  *   its replicas catch up after the start    200     503     serving       accepted
  *   its disk is slow, and others are not     200     503     serving       accepted
  *

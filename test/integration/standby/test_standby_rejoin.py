@@ -11,6 +11,7 @@ import json
 import pathlib
 import re
 import shutil
+import signal
 import subprocess
 import sys
 import tempfile
@@ -434,7 +435,7 @@ def late_start(stack):
     b.standby("promote", "--accept-loss")
     b.standby("set", nowhere())
     b.nodes.stop()  # Otherwise the old primary learns of the promotion at once, by asking.
-    start_later(a)
+    start_later(a, rate=0.4)  # Logins wait by this clock, and the other site has to start meanwhile.
     with concurrent.futures.ThreadPoolExecutor() as pool:
         early, newcomer = pool.submit(writers, a), pool.submit(first_login, "ann")
         expect(not concurrent.futures.wait([early], timeout=1).done, "the login has not waited")
@@ -447,13 +448,28 @@ def late_start(stack):
     same(a.lost(), [])
 
 
+def absent_standby(stack):
+    """A primary whose standby has long been silent is not ready while logins wait, and a default client outlasts that wait."""
+    a, b = pair(stack, "CREATE TABLE t (k int)")
+    b.catch_up(a)
+    b.nodes.process.send_signal(signal.SIGSTOP)
+    for _ in "silent", "refusing":
+        a.nodes.stop()
+        start_later(a)
+        was_ready = a.nodes.metric("sherd_ready")
+        a.sherd("sql", "-c", "INSERT INTO t VALUES (1)")
+        same(was_ready, 0)
+        await_that(lambda: a.nodes.metric("sherd_ready"), "the node is ready")
+        b.kill()
+
+
 def main():
     p = argparse.ArgumentParser()
     p.add_argument("--long", action="store_true")
     p.add_argument("cases", nargs="*")
     slow = [loss_in_comparison, lost_settings, late_start, readers_of_rejoin, readers_of_old_rows, low_disks, dropped_databases,
             mistake_in_outage, delayed_subscription, late_jobs, stalled_branches, dropped_subscription, lost_records, delayed_rejoin,
-            harmless_changes]
+            harmless_changes, absent_standby]
     return run_chosen([mistake], slow, p.parse_args())
 
 
