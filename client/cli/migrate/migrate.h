@@ -44,6 +44,8 @@ struct migration {
     long timeout_s, lag_max_s;
     const char *formats; /* see schema_read_formats() */
     bool is_compared;    /* this command has found the rows equal */
+    bool acts_as_owners; /* what stream_check_owners() has found */
+    bool has_warned_of_owners;
 
     /* The stored state. */
     enum stage stage;

@@ -312,12 +312,12 @@ static struct status *warn_of_owners(struct migration *m)
 
 struct status *stream_check_owners(struct migration *m)
 {
-    bool can;
-    TRY(can_act_as_owners(m, "current_user", &can));
-    return can ? NULL : warn_of_owners(m);
+    TRY(can_act_as_owners(m, "current_user", &m->acts_as_owners));
+    return m->acts_as_owners ? NULL : warn_of_owners(m);
 }
 
-/* The tables may have changed since the last command. */
+/* The tables may have changed since the last command. Their owners can make such a change, so only the
+ * operator may give their code more rights. */
 static struct status *choose_applying_role(struct migration *m)
 {
     bool can, differs;
@@ -325,14 +325,23 @@ static struct status *choose_applying_role(struct migration *m)
         m->a, "FROM pg_subscription WHERE subname = '%s' AND " IS_SUBSCRIPTION_HERE, m->name);
     TRY(can_act_as_owners(m, arena_printf(m->a, "(SELECT subowner %s)", own), &can));
     TRY(sql_any(&m->source, &differs, "SELECT %s AND subrunasowner = '%d'", own, can));
-    if (!differs) {
-        return NULL;
+    if (differs && can) {
+        return sql_run(&m->source, "ALTER SUBSCRIPTION %s SET (run_as_owner = false)", m->name);
     }
-    TRY(sql_run(&m->source, "ALTER SUBSCRIPTION %s SET (run_as_owner = %d)", m->name, !can));
-    return can ? NULL : warn_of_owners(m);
+    if (differs && !m->has_warned_of_owners) {
+        m->has_warned_of_owners = true;
+        say("WARNING: the way back may stop, because the source can no longer apply changes as\n"
+            "each table's owner. No table may force row security, its owner needs all privileges\n"
+            "on it and on the functions that it calls, and you need SET ROLE to that owner.\n"
+            "If you trust all owners with your role's rights, run this on the source instead:\n"
+            "  SET default_transaction_read_only = off;\n"
+            "  ALTER SUBSCRIPTION %s SET (run_as_owner = true);",
+            m->name);
+    }
+    return NULL;
 }
 
-/* stream_resume() chooses the source's run_as_owner before it enables the subscription. */
+/* stream_resume() turns the source's run_as_owner off as soon as it can. */
 struct status *stream_subscribe(struct migration *m, struct server *from, const char *options)
 {
     struct server *to = other_server(m, from);
@@ -349,13 +358,14 @@ struct status *stream_subscribe(struct migration *m, struct server *from, const 
     }
     TRY(from->is_sherd ? way_back_options(m, &connection)
                        : server_peer_options(from, m->source_address, &connection));
+    bool uses_own_role = !to->is_sherd && server_major(to) >= 16 && !m->acts_as_owners;
     struct status *st =
         sql_run(to,
                 "CREATE SUBSCRIPTION %s CONNECTION %s PUBLICATION %s"
                 " WITH (create_slot = false, slot_name = '%s', enabled = false, %s%s%s%s)",
                 m->name, sql_literal(m->a, connection), m->name, m->name, options,
                 is_synchronous ? ", synchronous_commit = on" : "",
-                !to->is_sherd && server_major(to) >= 16 ? ", run_as_owner = true" : "",
+                uses_own_role ? ", run_as_owner = true" : "",
                 to->is_sherd && server_major(from) >= 17 ? ", failover = true" : "");
     if (st == NULL || !server_is_connected(to)) {
         return st;

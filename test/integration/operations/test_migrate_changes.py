@@ -671,8 +671,13 @@ def way_back_acts_as_owners(shared, cluster):
         m.run("verify")
         for db in m.on_source(options="-c default_transaction_read_only=off"), m.in_cluster():
             query(db, "ALTER TABLE plain ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY")
+        # An owner can make such a change, so it must not give that owner's code more rights.
+        said, source = m.run("verify"), m.on_source(options="-c default_transaction_read_only=off")
+        same([(False,)], query(source, "SELECT subrunasowner FROM pg_subscription"))
+        remedy, = re.findall(r"ALTER SUBSCRIPTION \w+ SET \(run_as_owner = true\)", said)
         query(m.in_cluster(), "INSERT INTO plain VALUES (1)")
-        expect_text(m.run("verify"), "rights: writer.", "All 2 rows")
+        query(source, remedy)
+        expect_text(m.run("verify"), "All 2 rows")
         m.run("finish")
 
 
