@@ -294,7 +294,7 @@ static struct status *run_job(struct fiber *f, struct active_job *job)
     job->failure = NULL;
     run.job->waits_for = run.trouble;
     if (run.st == NULL && job->is_adopted && (run.job->is_restore || run.job->move != NULL)) {
-        run.st = site_await_other(f, r, SITE_JOB_PATIENCE_MS);
+        run.st = site_await_other(f, r);
     }
     bool is_orphaned = job->is_adopted && run.job->move != NULL && run.job->move->needs_statement;
     if (run.st == NULL && (run.job->is_cancelled || is_orphaned || r->is_closing)) {

@@ -256,32 +256,29 @@ struct status *site_need_writable(const struct router *r, const char *what)
                        "Connect to the primary, as with target_session_attrs=read-write.");
 }
 
-static bool awaits_other(struct router *r, enum site_patience patience_ms)
+/* This node may be unable to ask, as when it lacks the other site's CA. So WAIT_MS has to outlast the gap
+ * between two calls of a new primary, each of which can spend 3 s on a silent address. */
+bool router_delays_logins(struct router *r)
 {
-    enum { SILENCE_MS = 30000 };
+    enum { SILENCE_MS = 30000, WAIT_MS = 10000, ANSWER_MS = 4000 };
     int64_t started_ms = r->started_us / 1000;
     int64_t up_ms = loop_wall_ms(r->loop) - started_ms;
-    bool is_asking = r->shared->is_asking_other_site;
+    bool awaits_answer = up_ms < ANSWER_MS && r->shared->is_asking_other_site;
     meta_catch_up(r->meta); /* The first loop stores a demotion before it clears that flag. */
-    if (up_ms < 0 || up_ms >= patience_ms || !site_is_writable(r) || r->is_closing) {
+    if (up_ms < 0 || up_ms >= WAIT_MS || !site_is_writable(r) || r->is_closing) {
         return false;
     }
     SCOPED_ARENA(a);
     struct site_status s;
     return site_status_read(r->meta, a, started_ms, &s) && !s.site->change->must_tell &&
-           (is_asking || s.lag_ms < 0 || s.lag_ms > SILENCE_MS);
+           (awaits_answer || s.lag_ms < 0 || s.lag_ms > SILENCE_MS);
 }
 
-struct status *site_await_other(struct fiber *f, struct router *r, enum site_patience patience_ms)
+struct status *site_await_other(struct fiber *f, struct router *r)
 {
     enum { LOOK_MS = 50 };
-    while (awaits_other(r, patience_ms)) {
+    while (router_delays_logins(r)) {
         TRY(fiber_sleep(f, ms_to_ns(LOOK_MS)));
     }
     return NULL;
-}
-
-bool router_delays_logins(struct router *r)
-{
-    return awaits_other(r, SITE_LOGIN_PATIENCE_MS);
 }

@@ -32,12 +32,8 @@ static inline bool site_is_writable(const struct router *r)
 
 /* Returns 25006 unless the site is writable. `what` is the subject, such as "LISTEN". */
 struct status *site_need_writable(const struct router *r, const char *what) STATUS_MUST_CHECK;
-
-/* Counted from the router's start. A login must succeed within the SDK's default timeout of 5 s. */
-enum site_patience { SITE_LOGIN_PATIENCE_MS = 4000, SITE_JOB_PATIENCE_MS = 10000 };
 /* M12: before a session opens, or a job goes on with a change of the catalog. A node that has just started
- * waits while it asks the other site about a promotion. If that has long been silent, it also waits for its call. */
-struct status *site_await_other(struct fiber *f, struct router *r,
-                                enum site_patience patience_ms) STATUS_MUST_CHECK;
+ * waits briefly for the other site to say whether it has been promoted, and longer if that has long been silent. */
+struct status *site_await_other(struct fiber *f, struct router *r) STATUS_MUST_CHECK;
 
 #endif

@@ -216,8 +216,7 @@ static struct status *run(struct fiber *f, struct active_job *job)
     struct retry retry = {0};
     const Sherd__V1__JobDesc *adopted = job->is_adopted ? job->record : NULL;
     if (adopted != NULL && adopted->schema->state == STATE(BUILDING)) {
-        /* The first step sees a cancel. */
-        status_free(site_await_other(f, job->router, SITE_JOB_PATIENCE_MS));
+        status_free(site_await_other(f, job->router)); /* The first step sees a cancel. */
     }
     for (bool is_done = false; !is_done;) {
         SCOPED_CHANGE(d, f, job->router);

@@ -109,7 +109,7 @@ static struct status *open_session(struct fiber *f, struct router *r,
     TRY(audit_admit(r->audit));
     meta_catch_up(r->meta);
     if (!o->is_replication) {
-        TRY(site_await_other(f, r, SITE_LOGIN_PATIENCE_MS));
+        TRY(site_await_other(f, r));
     }
     TRY(catalog_lease_for_names(f, r, WITHOUT_LEASE_TRY)); /* for the database and its settings */
     struct catalog *c = catalog_current(r->catalog);

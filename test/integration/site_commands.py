@@ -179,9 +179,9 @@ def subscribe(name):
     return f"CREATE SUBSCRIPTION {name} CONNECTION '{nowhere()} password=hidden' PUBLICATION p WITH (connect = false, slot_name = NONE)"
 
 
-def start_later(a, seconds=3600, rate=1):
+def start_later(a, seconds=3600):
     clock = pathlib.Path(a.nodes.dir, "clock")
-    clock.write_bytes(struct.pack("qqd", time.time_ns(), seconds * 10**9, rate))
+    clock.write_bytes(struct.pack("qqd", time.time_ns(), seconds * 10**9, 1))
     a.nodes.environment.update(LD_PRELOAD=library("wall_clock"), WALL_CLOCK=str(clock))
     a.start()
 

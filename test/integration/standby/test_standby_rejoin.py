@@ -435,11 +435,13 @@ def late_start(stack):
     b.standby("promote", "--accept-loss")
     b.standby("set", nowhere())
     b.nodes.stop()  # Otherwise the old primary learns of the promotion at once, by asking.
-    start_later(a, rate=0.4)  # Logins wait by this clock, and the other site has to start meanwhile.
+    start_later(a)
+    call_at = time.monotonic() + 5  # Silent addresses can delay the call that long.
     with concurrent.futures.ThreadPoolExecutor() as pool:
         early, newcomer = pool.submit(writers, a), pool.submit(first_login, "ann")
         expect(not concurrent.futures.wait([early], timeout=1).done, "the login has not waited")
         b.start()
+        expect(not concurrent.futures.wait([early], timeout=call_at - time.monotonic()).done, "the login has not waited for the call")
         b.standby("set", a.connection)
         same(early.result(), 0)
         newcomer.result()
@@ -449,17 +451,16 @@ def late_start(stack):
 
 
 def absent_standby(stack):
-    """A primary whose standby has long been silent is not ready while logins wait, and a default client outlasts that wait."""
+    """A primary whose standby has long been silent is not ready until it lets clients in."""
     a, b = pair(stack, "CREATE TABLE t (k int)")
     b.catch_up(a)
     b.nodes.process.send_signal(signal.SIGSTOP)
     for _ in "silent", "refusing":
         a.nodes.stop()
         start_later(a)
-        was_ready = a.nodes.metric("sherd_ready")
+        same(a.nodes.metric("sherd_ready"), 0)
+        await_that(lambda: a.nodes.metric("sherd_ready"), "the node is ready", PATIENCE_S)
         a.sherd("sql", "-c", "INSERT INTO t VALUES (1)")
-        same(was_ready, 0)
-        await_that(lambda: a.nodes.metric("sherd_ready"), "the node is ready")
         b.kill()
 
 
