@@ -62,8 +62,13 @@ enum {
     SHARD_RESERVE_RECHECK_MS = 250, /* a waiter sees so often whether the holder has changed */
     SHARD_RESERVE_HOLDER_MS = 2000, /* an optional wait behind a holder whose router cannot be asked */
     SHARD_RESERVE_QUEUE_MS = 30000, /* and behind all holders */
-    SHARD_SPARE_END_MS = 5000,  /* the longest wait for such workspaces when the node ends */
     SHARD_JOURNAL_REST_MS = 30000, /* K3: a journal without logged writes for so long rests */
+};
+
+enum { /* a node that stops: drain.h */
+       SHARD_SPARE_END_MS = 5000,      /* a wait for workspaces that must not be lost */
+       SHARD_SPARE_AT_WORK_MS = 20000, /* all such waits; the service is killed after 30 s */
+       SHARD_DRAIN_LANES = 16,         /* hand-overs at a time on one loop */
 };
 
 enum { /* kept locks: kept.h */

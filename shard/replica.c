@@ -11,6 +11,7 @@
 #include "storage/checksum.h"
 #include "loops_impl.h"
 #include "participant/kept.h"
+#include "placement/drain.h"
 #include "placement/map_sync.h"
 #include "placement/merge.h"
 #include "storage/quarantine.h"
@@ -194,7 +195,7 @@ static void fetch_low(struct fiber *f, struct shard_server *s, void *arg)
     mem_free(t);
 }
 
-static void part_stop(struct replica *r)
+void replica_end_part(struct replica *r)
 {
     struct part *p = r->part;
     if (p != NULL) {
@@ -208,17 +209,21 @@ void replica_stop_serving(struct replica *r)
 {
     r->is_diverged = true;
     r->fsm.withholds_state = true;
-    part_stop(r);
+    replica_end_part(r);
 }
 
 static void fsm_role_changed(struct group_fsm *fsm, enum group_role role, uint64_t term)
 {
     struct replica *r = replica_of(fsm);
     if (r->part != NULL && (role != GROUP_LEADER_READY || r->part->term != term)) {
-        part_stop(r);
+        replica_end_part(r);
     }
     if (role != GROUP_LEADER_READY || r->part != NULL || r->is_closing || r->is_diverged ||
         r->server->is_stopping) {
+        return;
+    }
+    if (drain_is_due(r)) {
+        drain_consider(r);
         return;
     }
     leases_begin_term(r);
@@ -364,7 +369,7 @@ static struct status *open_locked(struct fiber *f, struct shard_server *s, uint6
         if (st != NULL) {
             HASH_DEL(s->replicas, r);
             r->is_closing = true;
-            part_stop(r);
+            replica_end_part(r);
         }
     }
     if (st != NULL) {
@@ -469,7 +474,7 @@ struct status *replica_close(struct fiber *f, struct replica *r, bool destroy)
     HASH_DEL(s->replicas, r);
     report_forget(r);
     map_sync_note(s, r->shard_id);
-    part_stop(r);
+    replica_end_part(r);
     cond_broadcast(&r->applied);
     cond_broadcast(&r->closed.answered);
     fiber_mask(f);

@@ -8,6 +8,7 @@
  *   service.c   the RPC handlers of data and transactions
  *   follower.c  reads in the past on a replica that does not lead
  *   admin.c     the RPC handlers of replicas and ranges
+ *   drain.c     hands all leaderships over before the node stops
  *   split.c     splits
  *   merge.c     merges
  *   rescue.c    after the loss of a majority
@@ -21,6 +22,7 @@
 #ifndef SHARD_SERVER_IMPL_H
 #define SHARD_SERVER_IMPL_H
 
+#include "bounds.h"
 #include "placement/callers.h"
 #include "placement/load.h"
 #include "participant/part.h"
@@ -93,6 +95,8 @@ struct replica {
     struct gc_task *next_pass; /* gc.c: it waits for the one under way; or NULL */
     bool is_collecting;
     bool is_splitting;
+    bool is_draining;        /* drain.c: an attempt to hand over is under way */
+    unsigned drain_attempts; /* that have ended */
     enum { ENDING_NONE, ENDING_DRAINS, ENDING_LOGS } ending; /* before its state says so: merge.c */
 };
 
@@ -154,6 +158,11 @@ struct shard_server {
         uint64_t deletions; /* store_deletions() at the last one */
         uint64_t due_ns;    /* 0: none is scheduled */
     } store_sweep;          /* sweep.c */
+    struct {
+        uint64_t until_ns; /* the end of all waits for transactions; 0: the node does not stop */
+        int awaited;       /* attempts to hand over that the stop waits for */
+        struct fmutex lanes[SHARD_DRAIN_LANES]; /* Each has one hand-over at a time. */
+    } drain;
 };
 
 /* Spawns fn; stop cancels it and waits for its end. */
@@ -182,13 +191,13 @@ struct status *replica_open_all(struct fiber *f, struct shard_server *s, const u
 void replica_expect(struct replica *r, struct slice start, struct slice end);
 /* Waits for who is inside, closes the group. With destroy: removes log and state. */
 struct status *replica_close(struct fiber *f, struct replica *r, bool destroy) STATUS_MUST_CHECK;
+/* It serves no more in this term, even if it still leads. */
+void replica_end_part(struct replica *r);
 /* From now on it does not lead, answers no read, and sends its state to nobody. */
 void replica_stop_serving(struct replica *r);
 struct status *replica_not_leader(const struct replica *r);
-/* Transfers the leadership together with the row locks. 0: to any voter. */
-struct status *replica_transfer(struct fiber *f, struct replica *r,
-                                uint64_t replica_id) STATUS_MUST_CHECK;
-/* The same, once no transaction that cannot be run again is open. */
+/* Transfers the leadership together with the row locks, once no transaction that cannot be run again is
+ * open. 0: to any voter. */
 struct status *replica_hand_over(struct fiber *f, struct replica *r,
                                  uint64_t replica_id) STATUS_MUST_CHECK;
 void replica_enter(struct replica *r);

@@ -54,7 +54,7 @@ struct status *kept_consume_record(struct fiber *f, struct part *p) STATUS_MUST_
 void kept_trim(struct part *p);
 
 /* Before the leader ends its term on purpose: logs the locks, and holds back new ones. After a success
- * kept_end_hand_over() must follow, which lets the part go on if its term has not ended. */
+ * the part must end, or kept_end_hand_over() must follow, which lets it go on if its term has not ended. */
 struct status *kept_begin_hand_over(struct fiber *f, struct part *p) STATUS_MUST_CHECK;
 void kept_end_hand_over(struct fiber *f, struct part *p);
 /* Parks during a hand-over or a split, if the workspace's locks are to be kept. */

@@ -383,29 +383,37 @@ bool part_touches(const struct work *w, struct slice key)
     return piece_touches(w, key);
 }
 
-static struct work *find_irreplaceable(struct part *p, struct slice from)
+bool part_is_irreplaceable(const struct work *w)
+{
+    /* The replay of a large transaction needs the lock history, which no change preserves (M6). */
+    if (w->state == WORK_KEPT) {
+        return w->history_restarts != 0;
+    }
+    /* The locks that intents and claims stand for cannot be handed over. */
+    bool is_costly = w->pieces != NULL && (w->owner.first_run != 0 ||
+                                           large_of(w->pieces)->bytes > SHARD_PIECES_COSTLY);
+    /* A commit that has begun may not have reached the log yet, or may need another attempt. */
+    bool is_at_risk = w->state == WORK_OPEN || w->state == WORK_IN_FLIGHT ||
+                      (w->state == WORK_PREPARED && !w->is_handle_dead);
+    return (is_costly || w->cannot_rerun) && is_at_risk;
+}
+
+struct work *part_find_irreplaceable(struct part *p, struct slice from)
 {
     LIST_FOREACH(it, &p->works)
     {
         struct work *w = LIST_ITEM(it, struct work, link);
-        /* The locks that intents and claims stand for cannot be handed over. */
-        bool is_costly = w->pieces != NULL && (w->owner.first_run != 0 ||
-                                               large_of(w->pieces)->bytes > SHARD_PIECES_COSTLY);
-        /* A commit that has begun may not have reached the log yet, or may need another attempt. */
-        bool is_at_risk = w->state == WORK_OPEN || w->state == WORK_IN_FLIGHT ||
-                          (w->state == WORK_PREPARED && !w->is_handle_dead);
         /* What a request reads is recorded only when it ends, so it may touch anything until then. */
         size_t flying = w->pieces != NULL ? large_of(w->pieces)->flying : 0;
         bool is_affected = from.len == 0 || (size_t)w->refs > 1 + flying || part_touches(w, from);
-        if ((is_costly || w->cannot_rerun) && is_at_risk && is_affected) {
+        if (part_is_irreplaceable(w) && is_affected) {
             return w;
         }
     }
-    /* The replay of a large transaction needs the lock history, which no change preserves (M6). */
     LIST_FOREACH(it, &p->kept.keepers)
     {
         struct work *keeper = LIST_ITEM(it, struct work, link);
-        if (keeper->history_restarts != 0) {
+        if (part_is_irreplaceable(keeper)) {
             return keeper;
         }
     }
@@ -426,7 +434,7 @@ struct status *part_spare(struct fiber *f, struct part *p, struct slice from, ui
     }
     struct status *st = NULL;
     while (st == NULL && !p->is_dead) {
-        struct work *w = find_irreplaceable(p, from);
+        struct work *w = part_find_irreplaceable(p, from);
         if (w == NULL) {
             p->spare_number = p->keeps_out_from_ns = 0;
             break;

@@ -218,6 +218,10 @@ void part_note_written(struct part *p, const struct work *w, uint64_t ts);
  * ones are waited for too (B17). */
 struct status *part_spare(struct fiber *f, struct part *p, struct slice from,
                           uint64_t limit_ms) STATUS_MUST_CHECK;
+/* Whether a transfer waits for this workspace or keeper. */
+bool part_is_irreplaceable(const struct work *w);
+/* The first one that part_spare() would wait for, or NULL. */
+struct work *part_find_irreplaceable(struct part *p, struct slice from);
 /* Before a request. While a split or a transfer needs the shard to be free of them, this delays a
  * transaction that cannot be run again and has no workspace here yet, for a few seconds at most. */
 struct status *part_admit(struct fiber *f, struct part *p,

@@ -92,7 +92,7 @@ static struct status *on_create(struct fiber *f, struct rpc_context *ctx, const 
     return st;
 }
 
-struct status *replica_transfer(struct fiber *f, struct replica *r, uint64_t replica_id)
+static struct status *replica_transfer(struct fiber *f, struct replica *r, uint64_t replica_id)
 {
     if (r->part == NULL || replica_id == group_replica_id(r->group)) {
         return group_transfer(f, r->group, replica_id);

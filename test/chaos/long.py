@@ -11,7 +11,7 @@ What the server may not let through: an error where nothing that a client did wa
 kill, 40001 for the block and for COPY of more than what the router keeps of one (docs/using/transactions.md). Every
 acknowledged load is there as a whole and once, a refused one is not. Exit code 1 if not.
 
-The test needs an idle machine. The large COPY cannot be replayed, and a node that gets SIGTERM waits only 5 s for it
+The test needs an idle machine. The large COPY cannot be replayed, and a node that gets SIGTERM waits at most 20 s for it
 (docs/reference/node-behavior.md). Each error and each stop is printed with its times, to show whether that wait ran out.
 """
 import argparse

@@ -63,7 +63,7 @@ size_t shard_server_report(struct shard_server *s, struct arena *a,
 /* Appends to out->table_loads the tables that had requests in the last second or so. */
 void shard_server_report_tables(struct shard_server *s, struct arena *a,
                                 struct Sherd__V1__NodeReport *out);
-/* Hands leadership of all led shards to others (drain before a stop). */
+/* Once, before a stop: hands over all leaderships, and from then on each that the server gets. */
 void shard_server_drain(struct fiber *f, struct shard_server *s);
 
 #endif

@@ -7,7 +7,7 @@ foreach(subject part in_place read scan cache change moved gc damage staging pie
   sherd_test(test_shard_${subject} SOURCES test_${subject}.c part_world.c LINK sherd::shard
              PRIVATE_INCLUDE ${private})
 endforeach()
-foreach(subject server layers)
+foreach(subject server layers drain)
   sherd_test(test_shard_${subject} SOURCES test_${subject}.c server_world.c ../metadata/meta_world.c ../../lib/sim_net.c
              ../../lib/sim_rpc.c LINK sherd::shard
              PRIVATE_INCLUDE ${private} ${CMAKE_CURRENT_LIST_DIR}/../../lib ${CMAKE_CURRENT_LIST_DIR}/../../../base TIMEOUT 600)

@@ -1,0 +1,196 @@
+/* A node that stops hands its shards over with their row locks, and waits for transactions at work. */
+#include "server_world.h"
+
+#include "base/log.h"
+
+#include "cmocka_all.h"
+
+static struct ctxn txn;
+static bool is_client_silent;
+static uint64_t drain_ns;
+
+static struct status *answer_busy(struct fiber *f, struct rpc_context *ctx, const void *request,
+                                  void **out_reply, void *handler_ctx)
+{
+    (void)f;
+    (void)request;
+    (void)handler_ctx;
+    Sherd__V1__OutcomeReply *reply = *out_reply = ARENA_NEW(ctx->arena, Sherd__V1__OutcomeReply);
+    sherd__v1__outcome_reply__init(reply);
+    reply->answer = SHERD__V1__ANSWER__ANSWER_BUSY;
+    reply->keep_ms = is_client_silent ? 0 : 1000;
+    return NULL;
+}
+
+static void run(uint64_t node, void (*fn)(struct fiber *f, struct world_node *n))
+{
+    world_spawn(&w, node, fn);
+    world_run(&w, 60 * SECOND);
+}
+
+/* Node 1 leads, and node 3 coordinates. */
+static void start_cluster(void)
+{
+    start(1, 3);
+    is_client_silent = false;
+    rpc_register(w.nodes[3].rpc, RPC_COORDINATOR_OUTCOME, answer_busy, NULL, true);
+    world_advance(&w, SECOND);
+    assert_int_equal(leader_of(2), 1);
+}
+
+static void drain(struct fiber *f, struct world_node *n)
+{
+    uint64_t began = loop_clock_ns(n->loop);
+    shard_server_drain(f, servers[n->id]);
+    drain_ns = loop_clock_ns(n->loop) - began;
+}
+
+static void split(struct fiber *f, struct world_node *n)
+{
+    split_shard(f, n, 2, 3, slice_str("m"));
+}
+
+/* ---- row locks ---- */
+
+static void lock_row(struct fiber *f, struct world_node *n)
+{
+    ctxn_init(&txn, 2, ++txn_counter, 0, n->id);
+    txn.ref.first_run = txn_counter;
+    OK(ctxn_write(f, n, &txn, '=', "x", "1", false, NULL));
+}
+
+static void transfer_to_node_1(struct fiber *f, struct world_node *n)
+{
+    OK(replica_hand_over(f, server_replica(servers[n->id], 2),
+                         group_replica_id(server_replica(servers[1], 2)->group)));
+}
+
+static void expect_lock_without_node_1(uint64_t shard)
+{
+    world_kill(&w, 1, 100);
+    world_advance(&w, 3 * SECOND);
+    assert_in_range(leader_of(shard), 2, 3);
+    const struct part *p = server_replica(servers[leader_of(shard)], shard)->part;
+    assert_non_null(lock_find(&p->locks, slice_str("x")));
+}
+
+/* The scheduler does not know yet that the node stops. */
+static void a_leadership_that_comes_back_keeps_its_locks(void **state)
+{
+    (void)state;
+    start_cluster();
+    run(3, lock_row);
+    run(1, drain);
+    world_advance(&w, 100 * MS);
+    run(leader_of(2), transfer_to_node_1);
+    world_advance(&w, 200 * MS);
+    assert_in_range(leader_of(2), 2, 3);
+    expect_lock_without_node_1(2);
+    finish();
+}
+
+/* The replica on node 1 is the first to stand for election in the right half. */
+static void a_shard_that_is_split_off_keeps_its_locks(void **state)
+{
+    (void)state;
+    start_cluster();
+    run(3, lock_row);
+    run(1, drain);
+    run(3, split);
+    world_advance(&w, 200 * MS);
+    expect_lock_without_node_1(3);
+    finish();
+}
+
+/* The learner's node does not exist, so the change of members lasts, and no transfer can begin. */
+static void promote_absent_learner(struct fiber *f, void *group)
+{
+    OK(group_add_learner(f, group, 4, 4));
+    OK(group_promote(f, group, 4));
+}
+
+static void a_failed_transfer_keeps_the_locks(void **state)
+{
+    (void)state;
+    start_cluster();
+    run(3, lock_row);
+    struct group *g = server_replica(servers[1], 2)->group;
+    fiber_spawn(w.nodes[1].loop, FIBER_STACK_SMALL, promote_absent_learner, g);
+    world_advance(&w, 200 * MS);
+    run(1, drain);
+    assert_int_equal(group_role(g), GROUP_LEADER_READY);
+    assert_int_equal(leader_of(2), 0);
+    expect_lock_without_node_1(2);
+    finish();
+}
+
+static void nodes_that_stop_together_find_the_one_that_stays(void **state)
+{
+    (void)state;
+    start_cluster();
+    run(2, drain);
+    run(1, drain);
+    world_advance(&w, SECOND);
+    assert_int_equal(leader_of(2), 3);
+    run(3, drain);
+    assert_in_range(drain_ns, 0, SECOND);
+    finish();
+}
+
+/* ---- transactions that cannot be replayed ---- */
+
+static void begin_load(struct fiber *f, struct world_node *n)
+{
+    ctxn_init(&txn, 2, ++txn_counter, 0, n->id);
+    txn.ref.cannot_rerun = true;
+    OK(ctxn_write(f, n, &txn, '=', "a", "1", false, NULL));
+}
+
+static void commit_load(struct fiber *f, struct world_node *n)
+{
+    OK(ctxn_write(f, n, &txn, '=', "b", "1", true, NULL));
+}
+
+static void a_load_at_work_holds_back_only_its_own_shard(void **state)
+{
+    (void)state;
+    start_cluster();
+    run(3, split);
+    run(3, begin_load);
+    world_advance(&w, SECOND);
+    assert_int_equal(leader_of(3), 1);
+    world_spawn(&w, 1, drain);
+    world_advance(&w, SECOND);
+    assert_in_range(leader_of(3), 2, 3);
+    world_advance(&w, 11 * SECOND);
+    run(3, commit_load);
+    assert_in_range(drain_ns, 12 * SECOND, 13 * SECOND);
+    finish();
+}
+
+static void the_wait_ends_sooner_for_a_silent_client(void **state)
+{
+    (void)state;
+    for (int is_silent = 0; is_silent < 2; is_silent++) {
+        start_cluster();
+        is_client_silent = is_silent;
+        run(3, begin_load);
+        run(1, drain);
+        assert_int_equal(drain_ns / SECOND, is_silent ? 5 : 20);
+        finish();
+    }
+}
+
+int main(void)
+{
+    log_set_level(LOG_WARN);
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_leadership_that_comes_back_keeps_its_locks),
+        cmocka_unit_test(a_shard_that_is_split_off_keeps_its_locks),
+        cmocka_unit_test(a_failed_transfer_keeps_the_locks),
+        cmocka_unit_test(nodes_that_stop_together_find_the_one_that_stays),
+        cmocka_unit_test(a_load_at_work_holds_back_only_its_own_shard),
+        cmocka_unit_test(the_wait_ends_sooner_for_a_silent_client),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
