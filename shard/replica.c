@@ -352,6 +352,7 @@ static struct status *open_locked(struct fiber *f, struct shard_server *s, uint6
                                .tidy = env_tidy,
                                .before_write = leases_before_write,
                                .ctx = r,
+                               .undo_queue = &s->undo_queue,
                                .piece_bytes = s->o.piece_bytes,
                                .turn_rows = s->o.turn_rows,
                                .shard_id = shard_id,

@@ -228,6 +228,7 @@ struct status *shard_server_start(struct fiber *f, const struct shard_server_opt
     cond_init(&s->quiet);
     cond_init(&s->search_wake);
     fmutex_init(&s->opening);
+    fmutex_init(&s->undo_queue);
     make_metrics(s);
     s->worker = worker_create(s->loop, "shard");
     s->ahead = ahead_pool_create(s->loop, s->o.state, s->o.ahead_rows);

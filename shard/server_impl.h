@@ -142,6 +142,7 @@ struct shard_server {
     struct list halves; /* of splits from before a crash, being made: split.c */
     struct cond quiet;  /* a fiber or a user has left */
     struct fmutex opening;
+    struct fmutex undo_queue; /* part_env.undo_queue */
     struct timer waits_timer;
     bool is_searching, is_search_due;
     struct buf asking_routers; /* ids of the nodes that have asked for a search */

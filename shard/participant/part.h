@@ -55,6 +55,7 @@ struct part_env {
     struct status *(*before_write)(struct fiber *f, void *ctx, uint32_t table_id,
                                    uint64_t lock_timeout_ms);
     void *ctx;
+    struct fmutex *undo_queue; /* shared by the shards of a loop (undo.c); or NULL */
     uint64_t shard_id;
     size_t workspace_max;
     size_t locks_max;

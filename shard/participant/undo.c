@@ -183,6 +183,19 @@ static struct status *warm_turn(struct fiber *f, const struct undoing *u)
     return warming_run(f, store, &w, NULL);
 }
 
+/* Lets one shard pass in each iteration of the loop. A load leaves intents in many shards, and their turns
+ * together would delay the loop's heartbeats. */
+static struct status *await_turn(struct fiber *f, const struct part *p)
+{
+    if (p->env->undo_queue == NULL) {
+        return NULL;
+    }
+    TRY(fmutex_lock(f, p->env->undo_queue));
+    struct status *st = fiber_yield(f);
+    fmutex_unlock(p->env->undo_queue);
+    return st;
+}
+
 static struct status *undo_span(struct fiber *f, struct undoing *u, uint8_t space,
                                 struct slice start, struct slice end)
 {
@@ -193,6 +206,7 @@ static struct status *undo_span(struct fiber *f, struct undoing *u, uint8_t spac
     for (u->is_end = false; !u->is_end;) {
         TRY(give_way(f, u));
         TRY(warm_turn(f, u));
+        TRY(await_turn(f, u->p));
         TRY(piece_wait_room(f, u->p));
         /* The store still shows the keys that a wipe is deleting, and they must not be restored. */
         while (piece_is_wiping(u->p)) {

@@ -181,6 +181,61 @@ static void the_wait_ends_sooner_for_a_silent_client(void **state)
     }
 }
 
+/* ---- the intents that an interrupted load leaves behind ---- */
+
+enum { LOADED_SHARDS = 8 };
+
+static struct part *loaded_part(unsigned i)
+{
+    return server_replica(servers[1], 2 + i)->part;
+}
+
+static void load_all_shards(struct fiber *f, struct world_node *n)
+{
+    for (unsigned i = 0; i < LOADED_SHARDS; i++) {
+        char end[] = {(char)('b' + i), 0}, key[] = {(char)('a' + i), '0', 0};
+        split_shard(f, n, 2 + i, 3 + i, slice_str(end));
+        ctxn_init(&txn, 2 + i, txn_counter, 0, 3);
+        for (; key[1] <= '9'; key[1]++) {
+            OK(ctxn_write(f, n, &txn, '=', key, "a row of a load", false, NULL));
+        }
+    }
+}
+
+static void watch_undo(struct fiber *f, struct world_node *n)
+{
+    (void)n;
+    for (unsigned i = 0; i < LOADED_SHARDS; i++) {
+        part_drop(loaded_part(i), part_find_by_id(loaded_part(i), txn_id_from(&txn.id)));
+    }
+    bool has_begun[LOADED_SHARDS] = {0};
+    for (unsigned begun = 0; begun < LOADED_SHARDS;) {
+        OK(fiber_yield(f));
+        unsigned before = begun;
+        for (unsigned i = 0; i < LOADED_SHARDS; i++) {
+            if (!has_begun[i] && !list_is_empty(&loaded_part(i)->flights)) {
+                has_begun[i] = true;
+                begun++;
+            }
+        }
+        assert_in_range(begun - before, 0, 2);
+    }
+}
+
+/* All in one iteration of the loop, they would delay its heartbeats and cause elections. */
+static void shards_take_turns_to_remove_intents(void **state)
+{
+    (void)state;
+    piece_bytes = 256;
+    start_cluster();
+    piece_bytes = 0;
+    txn_counter++;
+    run(1, load_all_shards);
+    world_advance(&w, SECOND);
+    run(1, watch_undo);
+    finish();
+}
+
 int main(void)
 {
     log_set_level(LOG_WARN);
@@ -191,6 +246,7 @@ int main(void)
         cmocka_unit_test(nodes_that_stop_together_find_the_one_that_stays),
         cmocka_unit_test(a_load_at_work_holds_back_only_its_own_shard),
         cmocka_unit_test(the_wait_ends_sooner_for_a_silent_client),
+        cmocka_unit_test(shards_take_turns_to_remove_intents),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
