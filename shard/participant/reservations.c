@@ -319,16 +319,35 @@ void reservation_take_free(struct lock_table *t, struct lock_owner *o, const str
     }
 }
 
+/* Q4. A reader that gives way goes on with a row that is about to change, and fails. So two kinds of
+ * request go before it, which ask out of order and may be lost already: one that upgrades a shared
+ * reservation, and one of a replay, which has kept the locks of its later statements. */
+static enum lock_yield yield_of(const struct lock *l, const struct lock_owner *o,
+                                enum lock_mode mode)
+{
+    if (mode != LOCK_UPDATE) {
+        return YIELDS_AS_SHARER;
+    }
+    bool is_upgrade = l->is_reservation && lock_hold_in(l, o) != NULL;
+    bool is_replay = !txn_id_eq(lock_owner_txn(o), o->id);
+    return is_upgrade || is_replay ? YIELDS_AS_WRITER : YIELDS_LAST;
+}
+
+/* Whether the rival has only reached the head of a higher key's queue, and is about to run. It may need
+ * this request's key too. If both moved, they would change queues for ever, so the lower one stays. */
+static bool keeps_place(const struct place *place, const struct lock *l,
+                        const struct lock_hold *rival)
+{
+    return place->is_held && l->is_reservation && rival != NULL && !rival->is_taken &&
+           list_is_empty(&rival->owner->waits) &&
+           slice_cmp(buf_slice(&place->key), l->node.key) < 0;
+}
+
 struct status *reservation_take(struct fiber *f, struct lock_table *t, struct lock_owner *o,
                                 const struct key_span *spans, size_t n, enum lock_mode mode,
                                 struct optional_wait *wait)
 {
     bool is_gate = n == 1 && spans[0].start.len == GATE_KEY_BYTES;
-    struct lock_wait_item w = {.owner = o,
-                               .mode = mode,
-                               .yields = is_gate               ? YIELDS_AT_GATE
-                                         : mode != LOCK_UPDATE ? YIELDS_AS_SHARER
-                                                               : YIELDS_LAST};
     struct place place = {0};
     struct status *st = NULL;
     bool goes_on = true, is_within = false;
@@ -342,7 +361,15 @@ struct status *reservation_take(struct fiber *f, struct lock_table *t, struct lo
         if (is_within && ++within_waits > POLITE_WAITS) {
             reservation_take_free(t, o, spans, n, mode);
         }
-        st = move_to(f, t, l, w, &place, wait, &goes_on);
+        if (keeps_place(&place, l, rival_in(l, o, mode))) {
+            st = fiber_yield(f);
+            goes_on = st == NULL;
+        } else {
+            struct lock_wait_item w = {.owner = o,
+                                       .mode = mode,
+                                       .yields = is_gate ? YIELDS_AT_GATE : yield_of(l, o, mode)};
+            st = move_to(f, t, l, w, &place, wait, &goes_on);
+        }
         goes_on &= !o->has_left;
     }
     if (st == NULL && !o->has_left && !wait->timed_out) {

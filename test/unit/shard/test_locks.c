@@ -441,6 +441,75 @@ static void a_sharer_gives_way_before_the_writer_that_waits_for_it(void **state)
     release(&writer);
 }
 
+/* The reader is the youngest, and would go on with a row that is about to change. */
+static void an_upgrade_gives_way_before_a_reader_that_will_write(void **state)
+{
+    (void)state;
+    struct asker upgrader, reader;
+    owner(&upgrader, 1);
+    owner(&reader, 2);
+    reserve_span(&upgrader, "a", "", LOCK_SHARE);
+    reserve_span(&reader, "a", "", LOCK_SHARE);
+    reserve(&upgrader, "b");
+    reserve(&reader, "b");
+    reserve(&upgrader, "a");
+    assert_true(upgrader.is_done && !reader.is_done);
+    release(&upgrader);
+    release(&reader);
+}
+
+static void a_replay_gives_way_before_a_reader_that_waits_for_its_locks(void **state)
+{
+    (void)state;
+    struct asker replay, reader;
+    owner(&replay, 2);
+    replay.owner.first_run = 1;
+    owner(&reader, 3);
+    ask(&replay, "b", LOCK_UPDATE);
+    reserve(&reader, "a");
+    reserve(&reader, "b");
+    reserve(&replay, "a");
+    assert_true(replay.is_done && !reader.is_done);
+    release(&replay);
+    release(&reader);
+}
+
+static void reserve_pair_fiber(struct fiber *f, void *arg)
+{
+    struct asker *a = arg;
+    struct optional_wait wait = {0};
+    struct key_span spans[] = {{.start = slice_str("a"), .is_point = true},
+                               {.start = slice_str("b"), .is_point = true}};
+    a->st = reservation_take(f, &table, &a->owner, spans, 2, LOCK_UPDATE, &wait);
+    a->is_done = true;
+    done_count++;
+}
+
+/* They wait in the queues of both keys, whose heads are then in each other's way. */
+static void requests_for_the_same_two_keys_are_served_one_at_a_time(void **state)
+{
+    (void)state;
+    struct asker holder, a[4];
+    owner(&holder, 1);
+    for (int i = 0; i < 4; i++) {
+        reserve(&holder, i < 2 ? "b" : "a");
+        owner(&a[i], (uint64_t)i + 2);
+        fiber_spawn(loop, FIBER_STACK_SMALL, reserve_pair_fiber, &a[i]);
+        settle();
+    }
+    struct asker *served = &holder;
+    for (int turn = 1; turn <= 4; turn++) {
+        served->is_done = false;
+        release(served);
+        assert_int_equal(done_count, turn);
+        for (int i = 0; i < 4; i++) {
+            served = a[i].is_done ? &a[i] : served;
+        }
+        assert_int_equal(served->owner.reserved_count, 2);
+    }
+    release(served);
+}
+
 static void wait_out_a_holder(void)
 {
     sim_run(sim, sim_now_ns(sim) + ms_to_ns(SHARD_RESERVE_HOLDER_MS + 5), NULL, NULL);
@@ -510,6 +579,9 @@ int main(void)
         T(sharers_of_a_range_keep_out_only_writers_within_it),
         T(a_range_holds_nothing_while_it_waits_for_a_key_within_it),
         T(a_sharer_gives_way_before_the_writer_that_waits_for_it),
+        T(an_upgrade_gives_way_before_a_reader_that_will_write),
+        T(a_replay_gives_way_before_a_reader_that_waits_for_its_locks),
+        T(requests_for_the_same_two_keys_are_served_one_at_a_time),
         T(an_optional_wait_gives_way_in_a_deadlock),
         T(sharers_at_the_head_are_served_together),
         T(an_upgrade_goes_before_who_waits),
