@@ -205,6 +205,7 @@ static void learn_from_access(struct txn *t, int at, struct lesson_run run, bool
     struct lesson *lesson = access_lesson(x, at);
     struct lesson_facts before = lesson->facts;
     run.wrote_table = a->is_written;
+    run.came_later = a->is_new && a->key.table_id != x->accesses[0].key.table_id;
     run.inserted = a->is_inserted;
     run.revisited = run.wrote && is_revisited(x, at);
     run.was_contended = a->was_contended || run.delay_ms > 0;

@@ -122,11 +122,13 @@ bool learned_drop_table(struct learned *l, uint32_t table_id)
 
 /* ---- gates ---- */
 
-unsigned lesson_first_gates(const struct lesson *x)
+unsigned lesson_first_gates(const struct lesson *x, bool is_first)
 {
     const struct lesson_facts *k = &x->facts;
     if (k->has_written) {
-        return k->followers[0] != 0 && x->runs < YOUNG_RUNS ? GATE_DATABASE : 0;
+        /* If it has moved to the front, the tables that came before it may now follow. */
+        bool may_have_followers = k->followers[0] != 0 || (is_first && x->came_later);
+        return may_have_followers && x->runs < YOUNG_RUNS ? GATE_DATABASE : 0;
     }
     return k->mode == RESERVING(EXCLUSIVE) && x->runs < UNKNOWN_RUNS ? GATE_DATABASE | GATE_TABLE
                                                                      : 0;
@@ -237,6 +239,17 @@ void lesson_followed(struct learned *l, struct lesson *x, uint32_t table_id, boo
 
 /* ---- modes ---- */
 
+/* Its transactions here may have lost each race so far, and the winners' news takes some time. */
+static bool awaits_news(const struct lesson *x, uint64_t now_ns)
+{
+    return now_ns - x->first_run_ns < (uint64_t)NEWS_MS * 1000 * 1000;
+}
+
+bool lesson_may_insert(const struct lesson *x, uint64_t now_ns)
+{
+    return x->facts.may_insert || x->runs == 0 || (x->has_raced && awaits_news(x, now_ns));
+}
+
 static void note_writer(struct lesson *x, unsigned mode)
 {
     struct lesson_facts *k = &x->facts;
@@ -262,9 +275,7 @@ static void review_mode(struct lesson *x, const struct lesson_run *run)
     bool is_last_resort = k->mode == RESERVING(IF_EMPTY);
     x->idleness += cost + !is_last_resort;
     uint32_t most = k->has_written && !is_last_resort ? IDLENESS_MAX : IDLENESS_MAX_NEW;
-    /* Its transactions here may have lost each race so far, and the winners' news takes some time. */
-    bool is_too_soon =
-        is_last_resort && run->now_ns - x->first_run_ns < (uint64_t)NEWS_MS * 1000 * 1000;
+    bool is_too_soon = is_last_resort && awaits_news(x, run->now_ns);
     if (k->mode != RESERVING(NONE) && x->idleness >= most && !is_too_soon) {
         k->mode = is_last_resort ? RESERVING(NONE) : RESERVING(IF_EMPTY);
         k->is_gated = false;
@@ -276,6 +287,8 @@ void lesson_ran(struct lesson *x, const struct lesson_run *run)
 {
     struct lesson_facts *k = &x->facts;
     x->first_run_ns = x->first_run_ns != 0 ? x->first_run_ns : run->now_ns;
+    x->has_raced |= x->runs == 0 && (run->waited_at_gate || run->was_contended);
+    x->came_later = run->came_later;
     x->runs += x->runs < UINT32_MAX;
     x->care = run->was_contended ? CARE_AFTER_CONTENTION : less_by(x->care, 1);
     x->failures = less_by(x->failures, x->runs % RUNS_PER_FAILURE == 0);

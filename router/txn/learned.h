@@ -69,6 +69,8 @@ struct lesson {
     uint64_t first_run_ns, last_run_ns;
     uint8_t strikes;  /* such tries that have ended in a failure */
     bool is_on_trial; /* only a failure brings the gates back */
+    bool has_raced;   /* its first run on this loop met another transaction */
+    bool came_later;  /* its last transaction had begun in another table */
     bool is_used;     /* since eviction last came by */
     bool is_unsaved;  /* lesson_store.c */
 };
@@ -77,6 +79,7 @@ struct lesson {
 struct lesson_run {
     bool wrote, wrote_table, inserted; /* the last two: in the lesson's table, from its access on */
     bool revisited;      /* it came back to the table for other keys, and has written there */
+    bool came_later;     /* it had begun in another table, and asked for new keys here */
     bool was_contended;  /* this access met another transaction */
     bool waited_holding; /* some access waited while the transaction held others */
     bool asked_at_gate;  /* in a request of its own */
@@ -102,11 +105,14 @@ struct lesson *learned_merge(struct learned *l, const struct lesson_facts *facts
 /* Returns whether the table had lessons. */
 bool learned_drop_table(struct learned *l, uint32_t table_id);
 
-/* The gates that its transactions take because too little is known yet. */
-unsigned lesson_first_gates(const struct lesson *x);
+/* The gates that its transactions take because too little is known yet. is_first: this access
+ * begins the transaction. */
+unsigned lesson_first_gates(const struct lesson *x, bool is_first);
 /* Whether a gated transaction takes its snapshot before the gates. If that has to advance afterwards,
  * the transaction has *overlapped* with those ahead of it, which shows that the gates are needed. */
 bool lesson_probes(const struct lesson *x);
+/* Whether its transactions insert into the table, or it is too soon to say that they do not. */
+bool lesson_may_insert(const struct lesson *x, uint64_t now_ns);
 
 void lesson_ran(struct lesson *x, const struct lesson_run *run);
 /* After lesson_ran(): the transaction has read rows that it did not lock. */

@@ -195,7 +195,7 @@ static unsigned gates_wanted(struct txn *t, int access)
     struct lesson_store *s = t->reserving->store;
     const struct lesson *lesson = access_lesson(t->reserving, access);
     unsigned lasting = lesson->facts.is_gated ? lesson->facts.gates : 0;
-    unsigned first = t->options.is_cautious ? lesson_first_gates(lesson) : 0;
+    unsigned first = t->options.is_cautious ? lesson_first_gates(lesson, access == 0) : 0;
     if ((first | lasting) == 0 || now_ns(t) < s->gateless_until_ns) {
         return 0;
     }
@@ -236,7 +236,7 @@ static bool is_on_the_way(struct txn *t, int access, const struct fragment *fr, 
 {
     const struct lesson *lesson = access_lesson(t->reserving, access);
     if (fr == NULL || fr->nspans == 0 || fr->joins != NULL || !lesson_probes(lesson) ||
-        lesson->facts.mode < RESERVING(SHARED) || lesson_first_gates(lesson) != 0) {
+        lesson->facts.mode < RESERVING(SHARED) || lesson_first_gates(lesson, access == 0) != 0) {
         return false;
     }
     uint8_t key[4];
@@ -322,9 +322,10 @@ struct status *txn_reserve_write(struct fiber *f, struct txn *t, const struct tx
 
 /* Whether a Reserve request is worth its round trip. The lock of a row that is named by a key is all
  * the reservation that it needs, unless the row may be absent. */
-static bool needs_request(const struct lesson *lesson, const struct fragment *fr)
+static bool needs_request(const struct txn *t, const struct lesson *lesson,
+                          const struct fragment *fr)
 {
-    bool needs = fr->lock == LOCK_NONE || lesson->facts.may_insert || lesson->runs == 0;
+    bool needs = fr->lock == LOCK_NONE || lesson_may_insert(lesson, loop_now_ns(t->router->loop));
     for (int i = 0; i < fr->nspans && !needs; i++) {
         needs = !fr->spans[i].is_point;
     }
@@ -395,7 +396,7 @@ struct status *txn_reserve(struct fiber *f, struct txn *t, const struct fragment
         r.shared_count = r.mode == RESERVING(EXCLUSIVE) ? r.shared_count : 0;
         *out = r;
     }
-    if ((!is_in_read || is_overlapped) && needs_request(access_lesson(x, access), fr)) {
+    if ((!is_in_read || is_overlapped) && needs_request(t, access_lesson(x, access), fr)) {
         TRY(reserve_spans(f, t, fr, access, &is_newer));
     }
     return is_newer && t->start != 0 && may_reserve(t) ? advance(f, t) : NULL;

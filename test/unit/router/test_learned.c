@@ -80,9 +80,9 @@ static void the_mode_follows_what_is_written(void **state)
     (void)state;
     struct learned l = {0};
     struct lesson *x = learned_get(&l, (struct lesson_key){1, 1});
-    assert_int_equal(lesson_first_gates(x), GATE_DATABASE | GATE_TABLE);
+    assert_int_equal(lesson_first_gates(x, true), GATE_DATABASE | GATE_TABLE);
     repeat(x, 1000, (struct lesson_run){0});
-    assert_true(x->facts.mode == RESERVING(IF_EMPTY) && lesson_first_gates(x) == 0);
+    assert_true(x->facts.mode == RESERVING(IF_EMPTY) && lesson_first_gates(x, true) == 0);
     repeat(x, 3, (struct lesson_run){.was_contended = true, .now_ns = 1});
     assert_int_equal(x->facts.mode, RESERVING(IF_EMPTY)); /* Another node may have seen it write. */
     repeat(x, 1, (struct lesson_run){.was_contended = true, .now_ns = 2000000000});
@@ -93,6 +93,39 @@ static void the_mode_follows_what_is_written(void **state)
     assert_true(x->facts.mode == RESERVING(EXCLUSIVE) && !x->facts.is_gated);
     repeat(x, 128, (struct lesson_run){.wrote = true});
     assert_int_equal(x->facts.mode, RESERVING(SHARED));
+    learned_deinit(&l);
+}
+
+/* An UPDATE has found its row only because the winner, on another node, had just inserted it. */
+static void the_loser_of_a_first_race_expects_inserts_until_news_can_arrive(void **state)
+{
+    (void)state;
+    struct learned l = {0};
+    struct lesson *alone = learned_get(&l, (struct lesson_key){1, 1});
+    struct lesson *loser = learned_get(&l, (struct lesson_key){2, 1});
+    struct lesson_run run = {.wrote = true, .wrote_table = true, .now_ns = 1};
+    assert_true(lesson_may_insert(alone, 1));
+    repeat(alone, 1, run);
+    assert_false(lesson_may_insert(alone, 2));
+    run.waited_at_gate = true;
+    repeat(loser, 20, run);
+    assert_true(lesson_may_insert(loser, 2));
+    assert_false(lesson_may_insert(loser, 2000000000));
+    learned_deinit(&l);
+}
+
+static void a_young_statement_takes_the_gate_when_it_moves_to_the_front(void **state)
+{
+    (void)state;
+    struct learned l = {0};
+    struct lesson *x = learned_get(&l, (struct lesson_key){1, 1});
+    repeat(x, 1, (struct lesson_run){.wrote = true, .came_later = true});
+    assert_int_equal(lesson_first_gates(x, false), 0);
+    assert_int_equal(lesson_first_gates(x, true), GATE_DATABASE);
+    repeat(x, 1, (struct lesson_run){.wrote = true});
+    assert_int_equal(lesson_first_gates(x, true), 0);
+    repeat(x, 6, (struct lesson_run){.wrote = true, .came_later = true});
+    assert_int_equal(lesson_first_gates(x, true), 0);
     learned_deinit(&l);
 }
 
@@ -180,6 +213,8 @@ int main(void)
         cmocka_unit_test(a_retry_has_the_same_vocabulary),
         cmocka_unit_test(constants_and_lengths_of_lists_do_not_change_a_shape),
         cmocka_unit_test(the_mode_follows_what_is_written),
+        cmocka_unit_test(the_loser_of_a_first_race_expects_inserts_until_news_can_arrive),
+        cmocka_unit_test(a_young_statement_takes_the_gate_when_it_moves_to_the_front),
         cmocka_unit_test(a_gate_stays_while_rows_overlap_and_returns_after_a_failure),
         cmocka_unit_test(a_gate_soon_goes_when_the_readers_have_gone),
         cmocka_unit_test(opposite_orders_of_tables_are_found_across_nodes),
