@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "base/scoped.h"
 #include "branch/base_records.h"
+#include "drain.h"
 #include "loops_impl.h"
 #include "merge.h"
 #include "metadata/site.h"
@@ -155,7 +156,8 @@ static struct status *on_change(struct fiber *f, struct rpc_context *ctx, const 
         st = group_add_learner(f, r->group, q->replica_id, q->node_id);
         break;
     case 2:
-        st = group_promote(f, r->group, q->replica_id);
+        /* The wait for the learner would block the transfer of a shard that nobody serves. */
+        st = drain_is_due(r) ? rpc_not_leader(0) : group_promote(f, r->group, q->replica_id);
         break;
     case 3:
         st = remove_replica(f, r, q->replica_id);

@@ -2,6 +2,7 @@
 #include "server_world.h"
 
 #include "base/log.h"
+#include "base/scoped.h"
 
 #include "cmocka_all.h"
 
@@ -124,6 +125,39 @@ static void a_failed_transfer_keeps_the_locks(void **state)
     finish();
 }
 
+/* Like the scheduler, it asks in short calls for as long as the learner is behind. */
+static void keep_asking_for_promotion(struct fiber *f, struct world_node *n)
+{
+    SCOPED_ARENA(a);
+    Sherd__V1__ChangeReplicaRequest q = SHERD__V1__CHANGE_REPLICA_REQUEST__INIT;
+    void *reply = NULL;
+    q.shard_id = 2;
+    q.replica_id = q.node_id = 4;
+    q.action = 1;
+    OK(rpc_call(f, n->rpc, 1, RPC_SHARD_CHANGE_REPLICA, &q, a, &reply));
+    q.action = 2;
+    for (int i = 0; i < 5; i++) {
+        fiber_set_deadline(f, loop_clock_ns(n->loop) + 4 * SECOND);
+        assert_true(
+            status_consume(rpc_call(f, n->rpc, 1, RPC_SHARD_CHANGE_REPLICA, &q, a, &reply)));
+        fiber_set_deadline(f, 0);
+        OK(fiber_sleep(f, 20 * MS));
+    }
+}
+
+/* The node may run for 20 s more, and nobody serves the shard until the transfer succeeds. */
+static void a_slow_move_delays_the_transfer_for_one_call_only(void **state)
+{
+    (void)state;
+    start_cluster();
+    world_spawn(&w, 3, keep_asking_for_promotion);
+    world_advance(&w, 240 * MS);
+    world_spawn(&w, 1, drain);
+    world_advance(&w, 4 * SECOND);
+    assert_in_range(leader_of(2), 2, 3);
+    finish();
+}
+
 static void nodes_that_stop_together_find_the_one_that_stays(void **state)
 {
     (void)state;
@@ -243,6 +277,7 @@ int main(void)
         cmocka_unit_test(a_leadership_that_comes_back_keeps_its_locks),
         cmocka_unit_test(a_shard_that_is_split_off_keeps_its_locks),
         cmocka_unit_test(a_failed_transfer_keeps_the_locks),
+        cmocka_unit_test(a_slow_move_delays_the_transfer_for_one_call_only),
         cmocka_unit_test(nodes_that_stop_together_find_the_one_that_stays),
         cmocka_unit_test(a_load_at_work_holds_back_only_its_own_shard),
         cmocka_unit_test(the_wait_ends_sooner_for_a_silent_client),
