@@ -9,6 +9,7 @@ enum {
     OWNER_HOLDS_MAX = 2048, /* reservations of one transaction in a shard */
     POLITE_WAITS = 2,       /* then a request keeps its spans while it waits, lest it starve */
     WAITS_MAX = 256,        /* of one request */
+    PLACE_TURNS_MAX = 16,   /* of the loop, for which a request expects a rival to run */
 };
 
 /* ---- who is in the way ---- */
@@ -258,6 +259,7 @@ static struct status *wait_for(struct fiber *f, struct lock_table *t, struct loc
 struct place {
     struct buf key;
     bool is_held;
+    int turns; /* for which it has been kept since the last wait */
 };
 
 static void leave_place(struct lock_table *t, const struct lock_owner *o, struct place *place)
@@ -334,12 +336,13 @@ static enum lock_yield yield_of(const struct lock *l, const struct lock_owner *o
 }
 
 /* Whether the rival has only reached the head of a higher key's queue, and is about to run. It may need
- * this request's key too. If both moved, they would change queues for ever, so the lower one stays. */
+ * this request's key too. If both moved, they would change queues for ever, so the lower one stays.
+ * It stays only for a few turns, since the rival may still be waiting for the answer of a router. */
 static bool keeps_place(const struct place *place, const struct lock *l,
                         const struct lock_hold *rival)
 {
     return place->is_held && l->is_reservation && rival != NULL && !rival->is_taken &&
-           list_is_empty(&rival->owner->waits) &&
+           list_is_empty(&rival->owner->waits) && place->turns < PLACE_TURNS_MAX &&
            slice_cmp(buf_slice(&place->key), l->node.key) < 0;
 }
 
@@ -351,8 +354,8 @@ struct status *reservation_take(struct fiber *f, struct lock_table *t, struct lo
     struct place place = {0};
     struct status *st = NULL;
     bool goes_on = true, is_within = false;
-    int within_waits = 0;
-    for (int waits = 0; goes_on && waits < WAITS_MAX; waits++) {
+    int waits = 0, within_waits = 0;
+    while (goes_on && waits < WAITS_MAX) {
         struct lock *l =
             find_blocker(t, o, spans, n, mode, within_waits > POLITE_WAITS, &is_within);
         if (l == NULL) {
@@ -362,12 +365,15 @@ struct status *reservation_take(struct fiber *f, struct lock_table *t, struct lo
             reservation_take_free(t, o, spans, n, mode);
         }
         if (keeps_place(&place, l, rival_in(l, o, mode))) {
+            place.turns++;
             st = fiber_yield(f);
             goes_on = st == NULL;
         } else {
             struct lock_wait_item w = {.owner = o,
                                        .mode = mode,
                                        .yields = is_gate ? YIELDS_AT_GATE : yield_of(l, o, mode)};
+            waits++;
+            place.turns = 0;
             st = move_to(f, t, l, w, &place, wait, &goes_on);
         }
         goes_on &= !o->has_left;

@@ -478,8 +478,8 @@ static void reserve_pair_fiber(struct fiber *f, void *arg)
 {
     struct asker *a = arg;
     struct optional_wait wait = {0};
-    struct key_span spans[] = {{.start = slice_str("a"), .is_point = true},
-                               {.start = slice_str("b"), .is_point = true}};
+    struct key_span spans[] = {{.start = slice_str("a row"), .is_point = true},
+                               {.start = slice_str("b row"), .is_point = true}};
     a->st = reservation_take(f, &table, &a->owner, spans, 2, LOCK_UPDATE, &wait);
     a->is_done = true;
     done_count++;
@@ -492,7 +492,7 @@ static void requests_for_the_same_two_keys_are_served_one_at_a_time(void **state
     struct asker holder, a[4];
     owner(&holder, 1);
     for (int i = 0; i < 4; i++) {
-        reserve(&holder, i < 2 ? "b" : "a");
+        reserve(&holder, i < 2 ? "b row" : "a row");
         owner(&a[i], (uint64_t)i + 2);
         fiber_spawn(loop, FIBER_STACK_SMALL, reserve_pair_fiber, &a[i]);
         settle();
@@ -508,6 +508,47 @@ static void requests_for_the_same_two_keys_are_served_one_at_a_time(void **state
         assert_int_equal(served->owner.reserved_count, 2);
     }
     release(served);
+}
+
+static uint32_t answer_slowly(struct fiber *f, void *ctx, const struct lock_owner *holder,
+                              Sherd__V1__CoordinatorQuery *q)
+{
+    (void)ctx;
+    (void)holder;
+    (void)q;
+    assert_null(fiber_sleep(f, ms_to_ns(SHARD_RESERVE_HOLDER_MS / 4)));
+    return SHARD_RESERVE_HOLDER_MS;
+}
+
+static void reserve_asking_fiber(struct fiber *f, void *arg)
+{
+    struct asker *a = arg;
+    struct optional_wait wait = {.ask = answer_slowly};
+    struct key_span span = {.start = slice_str("b row"), .is_point = true};
+    a->st = reservation_take(f, &table, &a->owner, &span, 1, LOCK_UPDATE, &wait);
+    a->is_done = true;
+}
+
+/* The rival reaches the head of its queue while it waits for the answer of the holder's router. */
+static void a_request_waits_for_a_rival_that_is_asking_a_router(void **state)
+{
+    (void)state;
+    struct asker holder, rival, pair;
+    owner(&holder, 1);
+    owner(&rival, 2);
+    owner(&pair, 3);
+    reserve(&holder, "a row");
+    reserve(&holder, "b row");
+    fiber_spawn(loop, FIBER_STACK_SMALL, reserve_asking_fiber, &rival);
+    fiber_spawn(loop, FIBER_STACK_SMALL, reserve_pair_fiber, &pair);
+    sim_run(sim, sim_now_ns(sim) + ms_to_ns(SHARD_RESERVE_ASK_MS + 5), NULL, NULL);
+    release(&holder);
+    sim_run(sim, sim_now_ns(sim) + ms_to_ns(SHARD_RESERVE_HOLDER_MS / 2), NULL, NULL);
+    assert_true(rival.is_done);
+    release(&rival);
+    size_t reserved = pair.owner.reserved_count;
+    release(&pair);
+    assert_int_equal(reserved, 2);
 }
 
 static void wait_out_a_holder(void)
@@ -582,6 +623,7 @@ int main(void)
         T(an_upgrade_gives_way_before_a_reader_that_will_write),
         T(a_replay_gives_way_before_a_reader_that_waits_for_its_locks),
         T(requests_for_the_same_two_keys_are_served_one_at_a_time),
+        T(a_request_waits_for_a_rival_that_is_asking_a_router),
         T(an_optional_wait_gives_way_in_a_deadlock),
         T(sharers_at_the_head_are_served_together),
         T(an_upgrade_goes_before_who_waits),
