@@ -8,6 +8,7 @@
 #include "lead_probe.h"
 #include "node_disk.h"
 #include "router/grpc_serving.h"
+#include "router/login_delay.h"
 #include "router/refusal.h"
 
 #define LOOK_MS 500

@@ -9,7 +9,7 @@
 #include "base/scoped.h"
 #include "metadata/site.h"
 #include "metadata/site_status.h"
-#include "router/refusal.h"
+#include "router/login_delay.h"
 
 #include "sherd/v1/standby.pb-c.h"
 
