@@ -3,6 +3,7 @@
 
 A branch is compared with the full copy that STRATEGY wal_log makes. The cases share one server.
 """
+import itertools
 import pathlib
 import sys
 import threading
@@ -225,18 +226,21 @@ def many_tables(count, rows):
 
 
 def commits_do_not_grow(s):
-    db, counts = s.connect(), []
+    """The counter includes background work, so the lowest count is the true one."""
+    db, numbers = s.connect(), itertools.count()
+
+    def commits(tables):
+        name, before = f"counted{next(numbers)}", s.metric("sherd_raft_proposals_total")
+        query(db, f"CREATE DATABASE {name} TEMPLATE wide{tables} MAX_COPY_BYTES {tables * 1000}")
+        count = s.metric("sherd_raft_proposals_total") - before
+        same([1], [layers(db, name)])
+        return count
+
     for tables in 2, 40:
         database(s, f"wide{tables}", many_tables(tables, 60))
-        tries = []
-        for i in range(3):  # The server also commits by itself now and then.
-            before = s.metric("sherd_raft_proposals_total")
-            query(db, f"CREATE DATABASE wide{tables}_{i} TEMPLATE wide{tables} MAX_COPY_BYTES {tables * 1000}")
-            tries.append(s.metric("sherd_raft_proposals_total") - before)
-        counts.append(min(tries))
-        same([1], [layers(db, f"wide{tables}_0")])
-    expect(counts[1] <= counts[0] + 2, counts)
-    return f"{counts[1]:.0f} commits"
+    limit = min(commits(2) for _ in range(10)) + 2  # A large branch reserves object ids up to twice.
+    await_that(lambda: commits(40) <= limit, f"a branch of 40 tables takes at most {limit:.0f} commits")
+    return f"at most {limit:.0f} commits"
 
 
 def crashes(s):
