@@ -315,7 +315,8 @@ static bool has_key(const node_status *n)
            n->disk->encryption != SHERD__V1__ENCRYPTION_STATE__ENCRYPTION_STATE_OFF;
 }
 
-static void judge_node(struct diagnosis *l, const node_status *n, bool others_have_keys)
+static void judge_node(struct diagnosis *l, const node_status *n, bool others_have_keys,
+                       bool is_needed_router)
 {
     uint64_t id = n->node->address->node_id;
     if (n->low_on_space) {
@@ -334,7 +335,14 @@ static void judge_node(struct diagnosis *l, const node_status *n, bool others_ha
                       id);
     }
     for (size_t i = 0; n->health != NULL && i < n->health->n_findings; i++) {
-        diagnosis_append(l, n->health->findings[i]);
+        finding *x = n->health->findings[i];
+        if (is_needed_router && condition_of(x) == CONDITION_NODE_NOT_READY) {
+            diagnosis_add(l, CONDITION_NODE_NOT_READY, "no router is left for clients: %s",
+                          x->message)
+                ->severity = SEVERITY(CRITICAL);
+        } else {
+            diagnosis_append(l, x);
+        }
     }
 }
 
@@ -345,14 +353,15 @@ static void judge_nodes(struct diagnosis *l, const status_reply *r, bool is_avai
     for (size_t i = 0; i < r->n_nodes; i++) {
         const node_status *n = r->nodes[i];
         any_has_key |= has_key(n);
-        any_takes_sql |= is_member(n) && n->alive && n->node->role_router;
+        any_takes_sql |= is_member(n) && n->alive && n->node->role_router && !n->draining;
     }
     for (size_t i = 0; i < r->n_nodes; i++) {
         const node_status *n = r->nodes[i];
         if (!is_member(n)) {
             continue;
         }
-        if (!n->alive && n->node->role_router && !any_takes_sql) {
+        bool is_needed_router = n->node->role_router && !any_takes_sql;
+        if (!n->alive && is_needed_router) {
             diagnosis_add(l, CONDITION_NODES_DEAD,
                           "node %" PRIu64 " is down, and no router is left for clients",
                           n->node->address->node_id)
@@ -362,7 +371,7 @@ static void judge_nodes(struct diagnosis *l, const status_reply *r, bool is_avai
                           n->node->address->node_id,
                           is_available ? ", but all data is available" : "");
         }
-        judge_node(l, n, any_has_key);
+        judge_node(l, n, any_has_key, is_needed_router);
     }
 }
 

@@ -187,6 +187,52 @@ static struct status *check_removal(struct meta_server *s, const struct sched_vi
     return check_space(s, v, id);
 }
 
+/* ---- drains that overlap ---- */
+
+/* Refuses if the group has no majority without the node and its other drained voters. */
+static struct status *check_drained_voters(const struct meta_server *s, const struct sched_view *v,
+                                           uint64_t id, Sherd__V1__ReplicaDesc *const *replicas,
+                                           size_t count)
+{
+    size_t voters = 0;
+    size_t remaining = 0;
+    uint64_t drained = 0;
+    bool is_voter = false;
+    for (size_t i = 0; i < count; i++) {
+        if (replicas[i]->role != SHERD__V1__REPLICA_ROLE__REPLICA_VOTER) {
+            continue;
+        }
+        const Sherd__V1__NodeDesc *n = sched_node(v, replicas[i]->node_id);
+        voters++;
+        if (replicas[i]->node_id == id) {
+            is_voter = true;
+        } else if (n != NULL && n->state == STATE(LIVE) && is_paused(s, n)) {
+            drained = replicas[i]->node_id;
+        } else {
+            remaining++;
+        }
+    }
+    if (!is_voter || drained == 0 || 2 * remaining > voters) {
+        return NULL;
+    }
+    return status_hint(REFUSE("it is not safe to drain node %" PRIu64 ": a group would lose its "
+                              "majority, since node %" PRIu64 " is out of service too",
+                              id, drained),
+                       "Drain one node at a time, or go ahead with --force.");
+}
+
+/* The safety check (server/assess.c) runs before the command gets here, so it cannot see a drain that
+ * is decided in between. */
+static struct status *check_drain(struct meta_server *s, const struct sched_view *v, uint64_t id)
+{
+    for (size_t i = 0; i < v->shard_count; i++) {
+        TRY(check_drained_voters(s, v, id, v->shards[i]->replicas, v->shards[i]->n_replicas));
+    }
+    Sherd__V1__MetaMembers *members = NULL;
+    TRY(members_read(s, v->arena, &members));
+    return check_drained_voters(s, v, id, members->replicas, members->n_replicas);
+}
+
 /* ---- the commands ---- */
 
 static struct status *decide(struct meta_server *s, const struct sched_view *v,
@@ -200,6 +246,9 @@ static struct status *decide(struct meta_server *s, const struct sched_view *v,
         if (q->pause_ms == 0 || q->pause_ms > PAUSE_MS_MAX) {
             return status_new(INVALID,
                               "the duration of a drain must be above zero and at most a week");
+        }
+        if (!q->force && meta_node_silent_ms(s, q->node_id) < META_HEARD_MS) {
+            TRY(check_drain(s, v, q->node_id));
         }
         n->paused_until_ms = (uint64_t)loop_wall_ms(s->loop) + q->pause_ms;
         return NULL;
@@ -223,7 +272,7 @@ struct node_op {
     const Sherd__V1__MetaNodeRequest *request; /* NULL: it has left */
 };
 
-/* On the batch's state, so that of two removals at once the second sees the first. */
+/* On the batch's state, so that of two removals or drains at once the second sees the first. */
 static struct status *node_evaluate(struct meta_op *base, struct meta_batch *b)
 {
     struct node_op *op = CONTAINER_OF(base, struct node_op, op);

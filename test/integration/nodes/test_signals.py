@@ -156,6 +156,40 @@ def second_drain(nodes):
     admin(nodes[0], "node", "keep", 2)
 
 
+def start_drain(stack, asked, node_id, *flags):
+    command = [SHERD, "node", "drain", str(node_id), "-p", str(asked.ports["grpc"]), *flags]
+    drain = stack.enter_context(subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True))
+    stack.callback(drain.kill)
+    return drain
+
+
+def end_drains(nodes):
+    for node_id in 1, 2, 3:
+        admin(nodes[0], "node", "keep", node_id)
+    for node in nodes:
+        await_probe(node, "/ready", 200)
+    await_whole(nodes[0])
+
+
+def simultaneous_drains(nodes):
+    """Each of them can pass the safety check before another one is stored."""
+    with contextlib.ExitStack() as stack:
+        drains = [start_drain(stack, nodes[0], node_id) for node_id in (1, 2, 3)]
+        lines = [drain.stdout.readline() for drain in drains]
+    end_drains(nodes)
+    expect(sum("not safe to drain" in line for line in lines) == 2, lines)
+
+
+def all_routers_drained(nodes):
+    check = [SHERD, "status", "--check", "-p", str(nodes[0].ports["grpc"])]
+    with contextlib.ExitStack() as stack:
+        stack.callback(end_drains, nodes)
+        for node_id in 1, 2, 3:
+            start_drain(stack, nodes[0], node_id, "--force").stdout.readline()
+        await_that(lambda: b"not ready 3" in subprocess.run(check, capture_output=True, check=False).stdout, "all nodes are drained")
+        expect_text(admin(nodes[0], "status", "--check", code=2), "no router is left for clients", "is being drained")
+
+
 def dead_node(nodes):
     nodes[2].stop(signal.SIGKILL)
     expect_text(admin(nodes[0], "node", "drain", 2, code=1), "on node 3 is down", "--force")
@@ -213,7 +247,8 @@ def leader_out_of_reach(nodes):
 def run_cluster(cases):
     """Without detours, since they would hide these faults."""
     with three_nodes({"node.detours": "false", "raft.election_ms": os.environ.get("SHERD_ELECTION_MS")}) as nodes:
-        return run_cases([(f.__name__, lambda f=f: f(nodes)) for f in (new_shards_have_leaders, second_drain, dead_node, *cases)])
+        drains = simultaneous_drains, all_routers_drained, second_drain
+        return run_cases([(f.__name__, lambda f=f: f(nodes)) for f in (new_shards_have_leaders, *drains, dead_node, *cases)])
 
 
 def warning_outlasts_restarts():
