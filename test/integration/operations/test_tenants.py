@@ -301,7 +301,8 @@ def time_ratio(w):
     def used():
         return dict(query(w.admin, "SELECT role, cpu_ms FROM sherd_usage WHERE role IN (%s, %s)", [w.a, w.b]))
 
-    await_that(lambda: sum(ms > 0 for ms in used().values()) == 2, "both roles run", PATIENCE_S)
+    # Planning takes time too, so a little use does not show that a statement has reached the shard.
+    await_that(lambda: sum(ms > 100 for ms in used().values()) == 2, "both roles run", PATIENCE_S)
     before = used()
     await_that(lambda: time.sleep(0.1) or sum(used().values()) > sum(before.values()) + 1000, "they use a second", PATIENCE_S)
     after = used()
@@ -325,6 +326,8 @@ def weights_reach_the_shards(w):
         router.start()
         w.server = router
         query(w.admin, f"ALTER ROLE {w.a} SET sherd.cpu_weight = 400")
+        # No statement ends during the measurement, since its role would be idle on the shard until the next one arrives.
+        query(w.admin, f"INSERT INTO t SELECT i, i, 0 FROM generate_series({ROWS + 1}, {4 * ROWS}) i")
         costly = "SELECT count(*) FROM t WHERE md5(repeat(k::text, 20000)) = ''"
         with busy(w, w.a, 3, costly), busy(w, w.b, 6, costly):
             ratio = time_ratio(w)
