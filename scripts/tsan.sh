@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Runs tests on servers that are built with ThreadSanitizer (preset tsan) and have four loops each (docs/internals/quality.md).
 #   scripts/tsan.sh [ctest arguments]   builds and runs the unit tests and the short integration tests, or those chosen
+#   scripts/tsan.sh --part K N          likewise, but every Nth of the default tests, starting with the Kth
 #   scripts/tsan.sh --run COMMAND...    runs one test script on the server that is built already
 #   scripts/tsan.sh --control           shows that a planted race is reported, without which a clean run proves nothing
 # Every process writes what it finds to a file, also a server that its test kills: one report is enough for exit status 1.
@@ -50,12 +51,17 @@ case ${1:-} in
     "${@:2}" || status=$?
     ;;
 *)
+    mkdir -p build
+    exec {lock}>build/tsan.lock # Parts may run side by side, but only one of them builds at a time.
+    flock "$lock"
     cmake --preset tsan >/dev/null
+    [ "${1:-}" != --part ] || set -- -R "^($(default_tests | sed -n "$2~$3p" | paste -sd'|'))$"
     [ $# -gt 0 ] || set -- -j 2 -R "^($(default_tests | paste -sd'|'))$"
     # The targets of the chosen tests (see test.sh), and those of the control.
     mapfile -t needs < <(awk 'NR == FNR { chosen[$1]; next } $1 in chosen { for (i = 2; i <= NF; i++) print $i }' \
         <(list_tests "$@") build/tsan/test-needs.txt | sed '/:/d' | sort -u)
     cmake --build --preset tsan --target sherd sherdd "${needs[@]}"
+    exec {lock}>&-
     SHERD_BIN=build/tsan/bin scripts/tsan.sh --control
     ctest --test-dir build/tsan --output-on-failure "$@" || status=$?
     ;;
