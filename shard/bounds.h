@@ -67,7 +67,7 @@ enum {
 
 enum { /* a node that stops: drain.h */
        SHARD_SPARE_END_MS = 5000,      /* a wait for workspaces that must not be lost */
-       SHARD_SPARE_AT_WORK_MS = 20000, /* all such waits; the service is killed after 30 s */
+       SHARD_SPARE_AT_WORK_MS = 20000, /* all such waits; the service is killed after 90 s */
        SHARD_DRAIN_LANES = 16,         /* hand-overs at a time on one loop */
 };
 

@@ -25,7 +25,7 @@ x-node: &node
   image: sherd
   command: [sherdd]
   restart: on-failure
-  stop_grace_period: 30s
+  stop_grace_period: 90s
   healthcheck:
     test: [CMD, sherd, sql, -c, SELECT 1]
     interval: 5s

@@ -76,7 +76,7 @@ sherd_data_dir: /var/lib/sherd
 sherd_log_dir: /var/log/sherd
 sherd_open_files: 524288
 # A stop gives leaderships away and waits for transactions; after this it is killed (which loses nothing).
-sherd_stop_timeout_s: 30
+sherd_stop_timeout_s: 90
 
 # nftables rules of the role's own table: gRPC, Raft and HTTP are for the nodes and these networks, SQL for those.
 sherd_firewall: true

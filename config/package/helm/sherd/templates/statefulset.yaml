@@ -33,7 +33,7 @@ spec:
       labels: {{- include "sherd.labels" . | nindent 8 }}
       annotations: {{- toYaml .Values.podAnnotations | nindent 8 }}
     spec:
-      terminationGracePeriodSeconds: {{ add .Values.drainSeconds 30 }}
+      terminationGracePeriodSeconds: {{ add .Values.drainSeconds 90 }}
       {{- with .Values.serviceAccountName }}
       serviceAccountName: {{ . | quote }}
       {{- end }}
