@@ -257,7 +257,7 @@ struct status *site_need_writable(const struct router *r, const char *what)
 }
 
 /* This node may be unable to ask, as when it lacks the other site's CA. So WAIT_MS has to outlast the gap
- * between two calls of a new primary, each of which can spend 3 s on a silent address. */
+ * between two calls of a new primary. That is a few seconds, however many addresses are silent. */
 bool router_delays_logins(struct router *r)
 {
     enum { SILENCE_MS = 30000, WAIT_MS = 10000, ANSWER_MS = 4000 };

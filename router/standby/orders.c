@@ -90,7 +90,7 @@ struct status *order_call(const struct ddl *d, const Sherd__V1__SiteDesc *site,
     TRY(conninfo_parse(d->a, site->connection, &c));
     Sherd__V1__SiteDesc dialed = *site;
     Sherd__V1__SiteDesc told = *site;
-    /* A site that has burnt refuses no connection, and its hosts are tried in turn. */
+    /* A site that has burnt refuses no connection, so only the timeout ends the call. */
     const char *timeout_s = verb == ORDER(DEMOTE) && site->change->accepts_loss ? "1" : "3";
     if (strstr(c.shown, "connect_timeout") == NULL) {
         dialed.connection =

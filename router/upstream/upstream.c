@@ -7,6 +7,7 @@
 #include "conninfo.h"
 
 #include "base/mem.h"
+#include "base/order.h"
 #include "base/scoped.h"
 #include "base/tcp.h"
 #include "base/tls/client.h"
@@ -24,6 +25,7 @@ enum {
     LOGIN_MESSAGE_BYTES_MAX = 1 << 16,
     MESSAGE_BYTES_MAX = 1 << 30,
     PATIENCE_MS = 86400000,
+    RACE_PERIOD_MS = 1000, /* in which each host of a site is tried */
     PROTOCOL_3 = 3 << 16,
     CANCEL_REQUEST = 80877102,
     SSL_REQUEST = 80877103,
@@ -544,35 +546,133 @@ static struct status *open_at(struct fiber *f, struct upstream *u, const struct 
                             : NULL;
 }
 
+/* Sets *out only if it succeeds. An error is UNAVAILABLE, unless the fiber has to stop. */
+static struct status *open_host(struct fiber *f, const struct conninfo *c, int host,
+                                const char *name, enum upstream_kind kind, struct upstream **out)
+{
+    struct upstream *u = upstream_new(f, c, host);
+    struct status *st = open_at(f, u, c, name, kind);
+    if (st == NULL) {
+        *out = u;
+        return NULL;
+    }
+    upstream_close(u);
+    if (status_is(st, STATUS_CANCELLED) || status_is(st, STATUS_TIMEOUT)) {
+        return st;
+    }
+    st = status_wrap(st, "could not connect to the %s at \"%s\", port %u",
+                     kind == UPSTREAM_SITE ? "other site" : "source", c->hosts[host].name,
+                     c->hosts[host].port);
+    st->code = STATUS_UNAVAILABLE; /* An operator may mend it on the source. */
+    return st;
+}
+
+/* Overlapping attempts to connect to a site, with one fiber for each host. */
+struct race {
+    const struct conninfo *info;
+    const char *name;
+    int first_host;
+    int started, failed;                      /* numbers of hosts */
+    struct fiber *fibers[CONNINFO_HOSTS_MAX]; /* those that run, in the order of their start */
+    struct cond news;                         /* of a login, or of a host's first failure */
+    bool is_over;
+    struct upstream *winner;
+    struct status *error; /* of the last host in that order */
+};
+
+/* It goes on after a failure, since its host may come up while a silent one prolongs the race. */
+static void race_host(struct fiber *f, void *arg)
+{
+    struct race *x = arg;
+    int count = x->info->host_count;
+    int place = x->started++;
+    int host = (x->first_host + place) % count;
+    struct upstream *u = NULL;
+    x->fibers[place] = f;
+    for (bool is_first = true; !x->is_over; is_first = false) {
+        struct status *st = open_host(f, x->info, host, x->name, UPSTREAM_SITE, &u);
+        if (st == NULL) {
+            break;
+        }
+        if (is_first) {
+            x->failed++;
+            x->error = place == count - 1 ? status_copy(st) : x->error;
+            cond_signal(&x->news);
+        }
+        status_free(st);
+        if (status_consume(fiber_sleep(f, ms_to_ns(RACE_PERIOD_MS)))) {
+            break;
+        }
+    }
+    x->fibers[place] = NULL;
+    if (u != NULL && x->winner == NULL) {
+        x->winner = u;
+        cond_signal(&x->news);
+    } else {
+        upstream_close(u);
+    }
+}
+
+/* Starts the next host when one fails, or when the last has had its share of RACE_PERIOD_MS.
+ * Returns at the first login, or when each host has failed once. */
+static struct status *run_race(struct fiber *f, struct race *x, struct fan *fan)
+{
+    int count = x->info->host_count;
+    for (int i = 0; i < count && x->winner == NULL; i++) {
+        fan_spawn(f, fan, FIBER_STACK_SMALL, race_host, x);
+        uint64_t next_ns =
+            loop_clock_ns(fiber_loop(f)) + ms_to_ns(RACE_PERIOD_MS) / (uint64_t)count;
+        uint64_t deadline = fiber_set_deadline(f, earlier_time(fiber_deadline(f), next_ns));
+        status_free(cond_wait(f, &x->news));
+        fiber_set_deadline(f, deadline);
+        TRY(fiber_check(f));
+    }
+    while (x->winner == NULL && x->failed < count) {
+        TRY(cond_wait(f, &x->news));
+    }
+    return x->winner != NULL ? NULL : status_copy(x->error);
+}
+
+/* A restarted primary waits only seconds to hear of a promotion, so no host may delay the others. */
+static struct status *open_site(struct fiber *f, const struct conninfo *c, const char *name,
+                                struct upstream **out)
+{
+    struct race x = {.info = c, .name = name};
+    struct fan fan;
+    x.first_host = (int)loop_random_below(fiber_loop(f), (uint64_t)c->host_count);
+    cond_init(&x.news);
+    fan_init(&fan);
+    struct status *st = run_race(f, &x, &fan);
+    x.is_over = true;
+    for (int i = 0; i < x.started; i++) {
+        if (x.fibers[i] != NULL) {
+            fiber_cancel(x.fibers[i]);
+        }
+    }
+    fan_wait(f, &fan);
+    status_free(x.error);
+    if (st != NULL) {
+        upstream_close(x.winner);
+        return st;
+    }
+    *out = x.winner;
+    return NULL;
+}
+
 struct status *upstream_open(struct fiber *f, const char *conninfo, const char *name,
                              enum upstream_kind kind, struct upstream **out)
 {
     SCOPED_ARENA(a);
     struct conninfo c;
     TRY(conninfo_parse(a, conninfo, &c));
-    struct status *st = NULL;
-    int first = 0;
     if (kind == UPSTREAM_SITE) {
-        first = (int)loop_random_below(fiber_loop(f), (uint64_t)c.host_count);
         c.dbname = c.has_dbname ? c.dbname : "postgres";
+        return open_site(f, &c, name, out);
     }
-    for (int n = 0; n < c.host_count; n++) {
-        int i = (first + n) % c.host_count;
+    struct status *st = open_host(f, &c, 0, name, kind, out);
+    for (int i = 1; i < c.host_count && status_is(st, STATUS_UNAVAILABLE); i++) {
         status_free(st);
-        struct upstream *u = upstream_new(f, &c, i);
-        st = open_at(f, u, &c, name, kind);
-        if (st == NULL) {
-            *out = u;
-            return NULL;
-        }
-        upstream_close(u);
-        if (status_is(st, STATUS_CANCELLED) || status_is(st, STATUS_TIMEOUT)) {
-            return st;
-        }
-        st = status_wrap(st, "could not connect to the %s at \"%s\", port %u",
-                         kind == UPSTREAM_SITE ? "other site" : "source", c.hosts[i].name,
-                         c.hosts[i].port);
-        st->code = STATUS_UNAVAILABLE; /* An operator may mend it on the source. */
+        st = open_host(f, &c, i, name, kind, out);
     }
     return st;
 }

@@ -15,7 +15,7 @@
 struct upstream;
 
 /* The last is a replication connection to the other site of a standby pair. Its default database is
- * postgres, and it begins with a random host. */
+ * postgres, and it begins with a random host. It tries all hosts within a second, even if some are silent. */
 enum upstream_kind { UPSTREAM_SQL, UPSTREAM_REPLICATION, UPSTREAM_SITE };
 
 /* Tries the hosts of the connection string in their order. `name` is the default application_name. */

@@ -12,6 +12,7 @@ import pathlib
 import re
 import shutil
 import signal
+import socket
 import subprocess
 import sys
 import tempfile
@@ -436,7 +437,7 @@ def late_start(stack):
     b.standby("set", nowhere())
     b.nodes.stop()  # Otherwise the old primary learns of the promotion at once, by asking.
     start_later(a)
-    call_at = time.monotonic() + 5  # Silent addresses can delay the call that long.
+    call_at = time.monotonic() + 5  # A load balancer can delay the call that long.
     with concurrent.futures.ThreadPoolExecutor() as pool:
         early, newcomer = pool.submit(writers, a), pool.submit(first_login, "ann")
         expect(not concurrent.futures.wait([early], timeout=1).done, "the login has not waited")
@@ -448,6 +449,35 @@ def late_start(stack):
     first_login("bob")
     a.becomes(state="replaced")
     same(a.lost(), [])
+
+
+def replaced_primary(stack):
+    """The first site is down, and cannot ask the second one, which has been promoted."""
+    b, a = pair(stack, "CREATE TABLE t (k int)")
+    a.standby("switchover")
+    b.catch_up(a)
+    a.standby("set", nowhere())
+    a.kill()
+    b.standby("promote", "--accept-loss")
+    return a, b
+
+
+def first_write_is_refused(a):
+    with contextlib.closing(psycopg2.connect(a.connection, connect_timeout=PATIENCE_S)) as conn:
+        expect_text(failure(conn, "INSERT INTO t VALUES (1); COMMIT"), "25006")
+
+
+def silent_addresses(stack):
+    """The new primary reaches a node that starts while it waits for two others."""
+    a, b = replaced_primary(stack)
+    silent = stack.enter_context(socket.create_server(("127.0.0.1", 0)))
+    silent.settimeout(PATIENCE_S)
+    port = silent.getsockname()[1]
+    b.standby("set", f"host=127.0.0.1,127.0.0.1,127.0.0.1 port={port},{port},{a.ports[0]} user=sherd connect_timeout=20")
+    for _ in range(2):
+        stack.enter_context(silent.accept()[0])
+    start_later(a)
+    first_write_is_refused(a)
 
 
 def absent_standby(stack):
@@ -470,7 +500,7 @@ def main():
     p.add_argument("cases", nargs="*")
     slow = [loss_in_comparison, lost_settings, late_start, readers_of_rejoin, readers_of_old_rows, low_disks, dropped_databases,
             mistake_in_outage, delayed_subscription, late_jobs, stalled_branches, dropped_subscription, lost_records, delayed_rejoin,
-            harmless_changes, absent_standby]
+            harmless_changes, absent_standby, silent_addresses]
     return run_chosen([mistake], slow, p.parse_args())
 
 
