@@ -15,6 +15,8 @@
 #include "base/log.h"
 #include "ddl/copy/copy_job.h"
 #include "metadata/bases.h"
+#include "metadata/site_status.h"
+#include "router/login_delay.h"
 #include "router_shared.h"
 #include "upstream/conninfo.h"
 
@@ -473,6 +475,24 @@ static struct status *yield_if_replaced(struct fiber *f, struct router *r)
     return ddl_commit(&d);
 }
 
+static int64_t last_poll_ms(struct router *r)
+{
+    SCOPED_ARENA(a);
+    struct site_status s;
+    return site_status_read(r->meta, a, 0, &s) ? s.contact_ms : 0;
+}
+
+/* A call from the other site answers the question too: a standby polls, and a new primary demotes. */
+static struct status *await_call(struct fiber *f, struct router *r)
+{
+    enum { LOOK_MS = 50 };
+    int64_t before_ms = last_poll_ms(r);
+    while (router_delays_logins(r) && last_poll_ms(r) == before_ms) {
+        TRY(fiber_sleep(f, ms_to_ns(LOOK_MS)));
+    }
+    return NULL;
+}
+
 static void ask_other(struct fiber *f, void *arg)
 {
     struct router *r = arg;
@@ -484,6 +504,7 @@ static void ask_other(struct fiber *f, void *arg)
     if (st != NULL && !r->is_closing) {
         LOGW("standby", "could not ask the other site whether it has been promoted: %s",
              st->message);
+        status_free(await_call(f, r)); /* A cancel ends only the wait. */
     }
     status_free(st);
     r->shared->is_asking_other_site = false;

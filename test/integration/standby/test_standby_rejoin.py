@@ -480,6 +480,18 @@ def silent_addresses(stack):
     first_write_is_refused(a)
 
 
+def early_start(stack):
+    """An old primary waits for the call even if its standby has followed until seconds ago."""
+    a, b = replaced_primary(stack)
+    b.nodes.process.send_signal(signal.SIGSTOP)
+    a.start()
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        write = pool.submit(first_write_is_refused, a)
+        concurrent.futures.wait([write], timeout=0.5)
+        b.nodes.process.send_signal(signal.SIGCONT)
+        write.result()
+
+
 def absent_standby(stack):
     """A primary whose standby has long been silent is not ready until it lets clients in."""
     a, b = pair(stack, "CREATE TABLE t (k int)")
@@ -500,7 +512,7 @@ def main():
     p.add_argument("cases", nargs="*")
     slow = [loss_in_comparison, lost_settings, late_start, readers_of_rejoin, readers_of_old_rows, low_disks, dropped_databases,
             mistake_in_outage, delayed_subscription, late_jobs, stalled_branches, dropped_subscription, lost_records, delayed_rejoin,
-            harmless_changes, absent_standby, silent_addresses]
+            harmless_changes, absent_standby, silent_addresses, early_start]
     return run_chosen([mistake], slow, p.parse_args())
 
 
