@@ -34,9 +34,6 @@ static const char *pause_of(const struct node *n)
     if (!n->is_up) {
         return "this node is starting";
     }
-    if (n->router != NULL && router_delays_logins(n->router)) {
-        return "this node waits to hear whether the other site has been promoted";
-    }
     return n->is_draining ? "this node is being drained" : NULL;
 }
 
@@ -86,10 +83,12 @@ void health_tell(struct node *n)
     uint64_t stalled_ms = is_watched ? node_loops_stalled_ms(&n->loops) : 0;
     const char *failure = is_watched ? failure_of(n, stalled_ms) : NULL;
     const char *why = failure != NULL ? failure : pause_of(n);
-    bool is_serving = why == NULL;
-    if (is_serving && node_disk_is_avoided(n)) {
+    /* The node stays ready meanwhile, since the call that it awaits may come through a balancer. */
+    bool delays_logins = why == NULL && n->router != NULL && router_delays_logins(n->router);
+    bool is_serving = why == NULL && !delays_logins;
+    if (why == NULL && node_disk_is_avoided(n)) {
         why = "the disk of this node's data directory is slow or has stalled";
-    } else if (is_serving && !n->has_caught_up) {
+    } else if (why == NULL && !n->has_caught_up) {
         why = "the replicas of this node are catching up";
     }
     n->not_ready = why;
@@ -99,6 +98,7 @@ void health_tell(struct node *n)
         if (why == NULL && n->router != NULL) {
             lead_probe_update(http_lead_probe(n->http), n->meta, n->config->node_id);
         }
+        http_set_login_delay(n->http, delays_logins);
         http_set_health(n->http, why, is_watched, stalled_ms);
     }
     if (n->router != NULL) {

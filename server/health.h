@@ -5,7 +5,7 @@
  *   starts, stops or drains                  200     503     not serving   57P03
  *   gets no answers to its heartbeats        200     503     not serving   57P03
  *   a loop has stopped turning               503     503     not serving   57P03
- *   awaits the other site after the start    200     503     not serving   delayed
+ *   awaits the other site after the start    200     200     not serving   delayed
  *   its replicas catch up after the start    200     503     serving       accepted
  *   its disk is slow, and others are not     200     503     serving       accepted
  *
@@ -30,5 +30,7 @@ void health_tell(struct node *n);
 struct metric *health_ready_metric(void);
 /* http.c: the answers of /lead, which health_tell() keeps current. */
 struct lead_probe *http_lead_probe(struct http *h);
+/* http.c: while logins are delayed, /health answers 503 even if the node is ready. */
+void http_set_login_delay(struct http *h, bool delays_logins);
 
 #endif

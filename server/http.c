@@ -42,6 +42,7 @@ struct http {
     struct lobby lobby;
     _Atomic(const char *) not_ready; /* why; NULL: it is ready */
     _Atomic uint64_t turned_ms;      /* when all loops were last known to turn; 0: not watched */
+    _Atomic bool delays_logins;
     struct lead_probe lead;
     pthread_mutex_t token_lock;
     char *token; /* that /metrics requires; or NULL */
@@ -190,6 +191,9 @@ static enum MHD_Result handle(void *cls, struct MHD_Connection *c, const char *u
         return answer_probe(c, "lead", is_other ? "clients should prefer another node" : not_ready);
     }
     if (strcmp(url, "/health") == 0 || strcmp(url, "/ready") == 0) {
+        if (not_ready == NULL && h->delays_logins && strcmp(url, "/health") == 0) {
+            not_ready = "this node waits to hear whether the other site has been promoted";
+        }
         return answer_probe(c, "ready", not_ready);
     }
     return answer(c, MHD_HTTP_NOT_FOUND, "text/plain",
@@ -295,6 +299,11 @@ void http_set_health(struct http *h, const char *not_ready, bool expires, uint64
 {
     h->not_ready = not_ready;
     h->turned_ms = expires ? monotonic_ms() - stalled_for_ms : 0;
+}
+
+void http_set_login_delay(struct http *h, bool delays_logins)
+{
+    h->delays_logins = delays_logins;
 }
 
 struct lead_probe *http_lead_probe(struct http *h)

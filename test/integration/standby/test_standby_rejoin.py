@@ -6,6 +6,7 @@ usage: test_standby_rejoin.py [--long] [CASE...]
 import argparse
 import concurrent.futures
 import contextlib
+import http.client
 import itertools
 import json
 import pathlib
@@ -492,16 +493,36 @@ def early_start(stack):
         write.result()
 
 
+def probe(a, path):
+    with contextlib.closing(http.client.HTTPConnection("127.0.0.1", a.nodes.ports["http"], timeout=PATIENCE_S)) as conn:
+        conn.request("GET", path)
+        return conn.getresponse().status
+
+
+def call_through_balancer(stack):
+    """The new primary's call gets through only when the old one's probes succeed."""
+    a, b = replaced_primary(stack)
+    balancer = stack.enter_context(contextlib.closing(Link(a.ports[0])))
+    balancer.cut()
+    b.standby("set", f"host=127.0.0.1 port={balancer.port} user=sherd")
+    start_later(a)
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        write = pool.submit(first_write_is_refused, a)
+        await_that(lambda: all(probe(a, path) == 200 for path in ("/ready", "/lead")), "the node is ready", PATIENCE_S)
+        balancer.mend()
+        write.result()
+
+
 def absent_standby(stack):
-    """A primary whose standby has long been silent is not ready until it lets clients in."""
+    """A primary whose standby has long been silent fails the probe of a deployment until it lets clients in."""
     a, b = pair(stack, "CREATE TABLE t (k int)")
     b.catch_up(a)
     b.nodes.process.send_signal(signal.SIGSTOP)
     for _ in "silent", "refusing":
         a.nodes.stop()
         start_later(a)
-        same(a.nodes.metric("sherd_ready"), 0)
-        await_that(lambda: a.nodes.metric("sherd_ready"), "the node is ready", PATIENCE_S)
+        same(probe(a, "/health"), 503)
+        await_that(lambda: probe(a, "/health") == 200, "logins no longer wait", PATIENCE_S)
         a.sherd("sql", "-c", "INSERT INTO t VALUES (1)")
         b.kill()
 
@@ -512,7 +533,7 @@ def main():
     p.add_argument("cases", nargs="*")
     slow = [loss_in_comparison, lost_settings, late_start, readers_of_rejoin, readers_of_old_rows, low_disks, dropped_databases,
             mistake_in_outage, delayed_subscription, late_jobs, stalled_branches, dropped_subscription, lost_records, delayed_rejoin,
-            harmless_changes, absent_standby, silent_addresses, early_start]
+            harmless_changes, absent_standby, silent_addresses, early_start, call_through_balancer]
     return run_chosen([mistake], slow, p.parse_args())
 
 
