@@ -316,32 +316,42 @@ struct status *stream_check_owners(struct migration *m)
     return m->acts_as_owners ? NULL : warn_of_owners(m);
 }
 
+static const char *applying_role_sql(struct migration *m, bool uses_own_role)
+{
+    return arena_printf(m->a,
+                        "  SET default_transaction_read_only = off;\n"
+                        "  ALTER SUBSCRIPTION %s SET (run_as_owner = %s);",
+                        m->name, uses_own_role ? "true" : "false");
+}
+
 /* The tables may have changed since the last command. Their owners can make such a change, so only the
- * operator may give their code more rights. */
-static struct status *choose_applying_role(struct migration *m)
+ * operator may give their code more rights. Only the operator takes them away, too, because the code
+ * can need a privilege that can_act_as_owners() does not see, as in the body of a routine. */
+static struct status *advise_on_applying_role(struct migration *m)
 {
     bool can, differs;
     const char *own = arena_printf(
         m->a, "FROM pg_subscription WHERE subname = '%s' AND " IS_SUBSCRIPTION_HERE, m->name);
     TRY(can_act_as_owners(m, arena_printf(m->a, "(SELECT subowner %s)", own), &can));
     TRY(sql_any(&m->source, &differs, "SELECT %s AND subrunasowner = '%d'", own, can));
-    if (differs && can) {
-        return sql_run(&m->source, "ALTER SUBSCRIPTION %s SET (run_as_owner = false)", m->name);
+    if (!differs || m->has_warned_of_owners) {
+        return NULL;
     }
-    if (differs && !m->has_warned_of_owners) {
-        m->has_warned_of_owners = true;
+    m->has_warned_of_owners = true;
+    if (!can) {
         say("WARNING: the way back may stop, because the source can no longer apply changes as\n"
             "each table's owner. No table may force row security, its owner needs all privileges\n"
             "on it and on the functions that it calls, and you need SET ROLE to that owner.\n"
-            "If you trust all owners with your role's rights, run this on the source instead:\n"
-            "  SET default_transaction_read_only = off;\n"
-            "  ALTER SUBSCRIPTION %s SET (run_as_owner = true);",
-            m->name);
+            "If you trust all owners with your role's rights, run this on the source instead:\n%s",
+            applying_role_sql(m, true));
+    } else if (m->stage == STAGE_MOVED) {
+        say("The way back runs the tables' code as the role that has cut over. If their owners\n"
+            "have all privileges that this code needs, run this on the source to use theirs:\n%s",
+            applying_role_sql(m, false));
     }
     return NULL;
 }
 
-/* stream_resume() turns the source's run_as_owner off as soon as it can. */
 struct status *stream_subscribe(struct migration *m, struct server *from, const char *options)
 {
     struct server *to = other_server(m, from);
@@ -459,7 +469,7 @@ struct status *stream_resume(struct migration *m, struct server *from)
         TRY(list_lost_tables(m));
     }
     if (!to->is_sherd && server_major(to) >= 16) {
-        TRY(choose_applying_role(m));
+        TRY(advise_on_applying_role(m));
     }
     TRY(sql_any(to, &is_disabled,
                 "SELECT FROM pg_subscription WHERE subname = '%s' AND NOT subenabled"
@@ -626,6 +636,27 @@ static struct status *way_back_error(const char *reason)
         "verify\" enables a disabled subscription. Or do without the way back.");
 }
 
+static struct status *worker_error(struct migration *m)
+{
+    bool acts_as_owners = false;
+    if (m->stage == STAGE_MOVED && server_major(&m->source) >= 16) {
+        TRY(sql_any(&m->source, &acts_as_owners,
+                    "SELECT FROM pg_subscription WHERE subname = '%s' AND NOT subrunasowner"
+                    " AND " IS_SUBSCRIPTION_HERE,
+                    m->name));
+    }
+    struct status *st = way_back_error("The source's worker fails, cannot connect, or cannot be "
+                                       "started. The log of the source has the error.");
+    if (!acts_as_owners) {
+        return st;
+    }
+    return status_hint(st,
+                       "%s If the log says that a permission is denied, grant it to the table's "
+                       "owner. Or, if you trust all owners with your role's rights, run this on "
+                       "the source:\n%s",
+                       st->hint, applying_role_sql(m, true));
+}
+
 static struct status *watch_way_back(struct migration *m, struct watch *w)
 {
     bool is_read;
@@ -652,11 +683,11 @@ static struct status *watch_way_back(struct migration *m, struct watch *w)
     if (pid != 0 || now_s - w->worked_s < rows_number(&r, 0, 3) + ((double)m->timeout_s / 3)) {
         return NULL;
     }
+    if (blocker == NULL) {
+        return worker_error(m);
+    }
     return way_back_error(
-        blocker != NULL
-            ? arena_printf(m->a, "The source's worker waits for a lock of process %s.", blocker)
-            : "The source's worker fails, cannot connect, or cannot be started. The log of the "
-              "source has the error.");
+        arena_printf(m->a, "The source's worker waits for a lock of process %s.", blocker));
 }
 
 struct status *stream_check_way_back(struct migration *m)

@@ -681,6 +681,27 @@ def way_back_acts_as_owners(shared, cluster):
         m.run("finish")
 
 
+def way_back_keeps_the_chosen_role(shared, cluster):
+    """No catalog shows that the table's owner lacks a function in the body of a routine."""
+    with Source(max(shared.major, 17), settings=SOURCE_SETTINGS) as pg:
+        m = source_with(pg, cluster, "chosen", """CREATE ROLE limited; REVOKE EXECUTE ON FUNCTION gcd(int, int) FROM PUBLIC;
+            CREATE FUNCTION f(a int) RETURNS int LANGUAGE plpgsql AS 'BEGIN RETURN gcd(a, 4); END';
+            CREATE TABLE t (a int PRIMARY KEY CHECK (f(a) > 0)); ALTER TABLE t OWNER TO limited""")
+        m.run("start")
+        m.run("cutover")
+        query(m.in_cluster(), "INSERT INTO t VALUES (1)")
+        source, remedy = m.on_source(), r"(SET default_transaction_read_only = off); (ALTER SUBSCRIPTION [^;]+)"
+        each(source, *re.findall(remedy, m.run("verify", "--timeout", "3", code=1))[0])
+        m.run("verify")
+        query(m.in_cluster(), "INSERT INTO t VALUES (2)")
+        said = m.run("verify")
+        each(source, "GRANT EXECUTE ON FUNCTION gcd(int, int) TO limited", *re.findall(remedy, said)[0])
+        query(m.in_cluster(), "INSERT INTO t VALUES (3)")
+        expect_text(m.run("verify"), "All 3 rows")
+        same([(False,)], query(source, "SELECT subrunasowner FROM pg_subscription"))
+        m.run("finish")
+
+
 def createrole_stays_limited(shared, cluster):
     with Source(max(shared.major, 17), settings=SOURCE_SETTINGS) as pg:
         m = source_with(pg, cluster, "with_hr", "CREATE TABLE t (id int PRIMARY KEY); CREATE ROLE hr CREATEROLE")
@@ -790,7 +811,8 @@ def main():
             view_filled_in_the_cluster, truncate_of_a_referenced_table, views_that_hide_what_they_read,
             truncate_during_a_comparison, cluster_opened_by_hand, views_of_a_role_with_settings, late_changes_of_the_source,
             views_behind_policies_and_views_that_write, constraints_on_existing_indexes, rights_that_change_twice,
-            createrole_stays_limited, way_back_acts_as_owners, owner_lacks_a_built_in_function, interruptions]
+            createrole_stays_limited, way_back_acts_as_owners, owner_lacks_a_built_in_function,
+            way_back_keeps_the_chosen_role, interruptions]
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--postgres", type=int, default=15)
     parser.add_argument("--long", action="store_true")
