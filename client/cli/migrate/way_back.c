@@ -80,12 +80,34 @@ static struct status *find_filled(struct migration *m, const char *tables, const
     return sql_text(&m->source, out, "SELECT array_agg(name) FROM (%s) t", query);
 }
 
+/* The statements that disable, and that enable again, the triggers and rules that a DELETE from the tables
+ * could run with more rights than their owners have. Foreign keys cascade unless the session is a replica. */
+#define SWITCHES_OF_OTHERS_CODE                                                                    \
+    "WITH RECURSIVE mode (idle) AS (SELECT CASE current_setting('session_replication_role')"       \
+    " WHEN 'replica' THEN 'O' ELSE 'R' END),"                                                      \
+    " reached (id) AS (SELECT unnest(%s::regclass[])::oid UNION SELECT child FROM reached, mode,"  \
+    " (SELECT confrelid, conrelid FROM pg_constraint WHERE confdeltype IN ('c', 'n', 'd')"         \
+    " OR confupdtype IN ('c', 'n', 'd') UNION ALL SELECT inhparent, inhrelid FROM pg_inherits)"    \
+    " e (parent, child) WHERE parent = id AND idle = 'R')"                                         \
+    " SELECT string_agg(format('ALTER TABLE ONLY %%s DISABLE %%s %%I;', id::regclass, kind, "      \
+    "name),"                                                                                       \
+    " ''), string_agg(format('ALTER TABLE ONLY %%s ENABLE %%s %%s %%I;', id::regclass,"            \
+    " CASE state WHEN 'A' THEN 'ALWAYS' WHEN 'R' THEN 'REPLICA' END, kind, name), '')"             \
+    " FROM mode, reached JOIN pg_class r ON r.oid = id"                                            \
+    " JOIN (SELECT tgrelid, 'TRIGGER', tgname, tgenabled::text FROM pg_trigger"                    \
+    " WHERE NOT tgisinternal AND tgname <> 'sherd_migrate_fence'"                                  \
+    " UNION ALL SELECT ev_class, 'RULE', rulename, ev_enabled::text FROM pg_rewrite)"              \
+    " c (id, kind, name, state) USING (id)"                                                        \
+    " WHERE state NOT IN ('D', idle) AND NOT pg_has_role(relowner, current_user, 'MEMBER')"
+
 /* One statement deletes from all, because they may refer to each other. If the role may, it runs as a
  * replica, for which other foreign keys and triggers do not count. An interrupted command may have
- * fenced the tables. */
+ * fenced the tables. The lock keeps their owners from adding a trigger meanwhile. */
 static struct status *move_rows_aside(struct migration *m, const char *tables)
 {
-    const char *sql;
+    const char *sql, *list;
+    SCOPED_ROWS(switches);
+    TRY(sql_text(&m->source, &list, "SELECT array_to_string(%s::text[], ', ONLY ')", tables));
     TRY(sql_text(
         &m->source, &sql,
         "SELECT string_agg('DROP TRIGGER IF EXISTS sherd_migrate_fence ON ' || t, '; ')"
@@ -94,14 +116,19 @@ static struct status *move_rows_aside(struct migration *m, const char *tables)
         " || ' INSERT INTO sherd_migrate.replaced_rows ' || string_agg('TABLE gone_' || n::text,"
         " ' UNION ALL ') FROM unnest(%s::text[]) WITH ORDINALITY u (t, n)",
         tables));
-    return sql_run(
-        &m->source,
-        "SET LOCAL lock_timeout = '%lds';"
-        " DO 'BEGIN SET LOCAL session_replication_role = replica;"
-        " EXCEPTION WHEN insufficient_privilege THEN NULL; END';"
-        " CREATE TABLE IF NOT EXISTS sherd_migrate.replaced_rows (name text, value text);"
-        " %s",
-        m->timeout_s, sql);
+    TRY(sql_rows(&m->source, &switches,
+                 "BEGIN; SET LOCAL lock_timeout = '%lds'; LOCK ONLY %s IN ROW EXCLUSIVE MODE;"
+                 " DO 'BEGIN SET LOCAL session_replication_role = replica;"
+                 " EXCEPTION WHEN insufficient_privilege THEN NULL; END';" SWITCHES_OF_OTHERS_CODE,
+                 m->timeout_s, list, tables));
+    if (rows_text(&switches, 0, 0) != NULL) { /* ALTER TABLE refuses a table with pending checks. */
+        sql = arena_printf(m->a, "%s %s; SET CONSTRAINTS ALL IMMEDIATE; %s",
+                           rows_text(&switches, 0, 0), sql, rows_text(&switches, 0, 1));
+    }
+    return sql_run(&m->source,
+                   "CREATE TABLE IF NOT EXISTS sherd_migrate.replaced_rows (name text, value text);"
+                   " %s; COMMIT",
+                   sql);
 }
 
 /* A deployment may have given them rows on both servers. */

@@ -702,6 +702,33 @@ def way_back_keeps_the_chosen_role(shared, cluster):
         m.run("finish")
 
 
+def new_tables_get_no_more_rights(shared, cluster):
+    """The migration's role deletes their rows on the source, so their owner's triggers and rules must not run."""
+    states = "SELECT tgenabled FROM pg_trigger WHERE tgname = 'own' UNION ALL SELECT ev_enabled FROM pg_rewrite WHERE rulename = 'own'"
+    with Source(max(shared.major, 17), settings=SOURCE_SETTINGS) as pg:
+        m = source_with(pg, cluster, "emptied", """CREATE ROLE tenant; GRANT CREATE ON SCHEMA public TO tenant;
+            CREATE ROLE emptier LOGIN REPLICATION IN ROLE tenant, pg_create_subscription; ALTER DATABASE emptied OWNER TO emptier;
+            CREATE FUNCTION tell() RETURNS trigger LANGUAGE plpgsql AS $$BEGIN RAISE 'run as %', current_user; END$$""")
+        m.url = m.url.replace("sherd@", "emptier@")
+        m.run("start")
+        m.run("cutover")
+        source = m.on_source(options="-c default_transaction_read_only=off")
+        for t, mode in ("plain", ""), ("always", "ALWAYS"), ("replica", "REPLICA"):
+            for db in source, m.in_cluster():
+                query(db, f"""SET LOCAL ROLE tenant; CREATE TABLE {t} (a int PRIMARY KEY, b int REFERENCES {t} INITIALLY DEFERRED);
+                    CREATE TABLE {t}_child (a int PRIMARY KEY REFERENCES {t} ON DELETE CASCADE); INSERT INTO {t} VALUES (1, 1)""")
+            query(source, f"""CREATE TRIGGER own AFTER DELETE ON {t} FOR EACH ROW EXECUTE FUNCTION tell();
+                CREATE TRIGGER own AFTER DELETE ON {t}_child EXECUTE FUNCTION tell(); ALTER TABLE {t} ENABLE {mode} TRIGGER own""")
+            if mode:
+                query(source, f"""CREATE RULE own AS ON DELETE TO {t} DO INSTEAD NOTHING; ALTER TABLE {t} ENABLE {mode} RULE own;
+                    GRANT SET ON PARAMETER session_replication_role TO emptier""")
+            before = sorted(query(source, states))
+            expect_text(m.run("verify"), "tables are equal")
+            same(before, sorted(query(source, states)))
+        same([(3,)], query(source, "SELECT count(*) FROM sherd_migrate.replaced_rows"))
+        m.run("finish")
+
+
 def createrole_stays_limited(shared, cluster):
     with Source(max(shared.major, 17), settings=SOURCE_SETTINGS) as pg:
         m = source_with(pg, cluster, "with_hr", "CREATE TABLE t (id int PRIMARY KEY); CREATE ROLE hr CREATEROLE")
@@ -812,7 +839,7 @@ def main():
             truncate_during_a_comparison, cluster_opened_by_hand, views_of_a_role_with_settings, late_changes_of_the_source,
             views_behind_policies_and_views_that_write, constraints_on_existing_indexes, rights_that_change_twice,
             createrole_stays_limited, way_back_acts_as_owners, owner_lacks_a_built_in_function,
-            way_back_keeps_the_chosen_role, interruptions]
+            way_back_keeps_the_chosen_role, new_tables_get_no_more_rights, interruptions]
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--postgres", type=int, default=15)
     parser.add_argument("--long", action="store_true")
