@@ -30,7 +30,7 @@ void health_tell(struct node *n);
 struct metric *health_ready_metric(void);
 /* http.c: the answers of /lead, which health_tell() keeps current. */
 struct lead_probe *http_lead_probe(struct http *h);
-/* http.c: while logins are delayed, /health answers 503 even if the node is ready. */
+/* http.c: while logins are delayed, /health?logins=1 answers 503 even if the node is ready. */
 void http_set_login_delay(struct http *h, bool delays_logins);
 
 #endif

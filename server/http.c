@@ -191,7 +191,8 @@ static enum MHD_Result handle(void *cls, struct MHD_Connection *c, const char *u
         return answer_probe(c, "lead", is_other ? "clients should prefer another node" : not_ready);
     }
     if (strcmp(url, "/health") == 0 || strcmp(url, "/ready") == 0) {
-        if (not_ready == NULL && h->delays_logins && strcmp(url, "/health") == 0) {
+        if (not_ready == NULL && h->delays_logins &&
+            MHD_lookup_connection_value(c, MHD_GET_ARGUMENT_KIND, "logins") != NULL) {
             not_ready = "this node waits to hear whether the other site has been promoted";
         }
         return answer_probe(c, "ready", not_ready);

@@ -508,7 +508,7 @@ def call_through_balancer(stack):
     start_later(a)
     with concurrent.futures.ThreadPoolExecutor() as pool:
         write = pool.submit(first_write_is_refused, a)
-        await_that(lambda: all(probe(a, path) == 200 for path in ("/ready", "/lead")), "the node is ready", PATIENCE_S)
+        await_that(lambda: all(probe(a, path) == 200 for path in ("/ready", "/health", "/lead")), "the node is ready", PATIENCE_S)
         balancer.mend()
         write.result()
 
@@ -521,8 +521,8 @@ def absent_standby(stack):
     for _ in "silent", "refusing":
         a.nodes.stop()
         start_later(a)
-        same(probe(a, "/health"), 503)
-        await_that(lambda: probe(a, "/health") == 200, "logins no longer wait", PATIENCE_S)
+        same(probe(a, "/health?logins=1"), 503)
+        await_that(lambda: probe(a, "/health?logins=1") == 200, "logins no longer wait", PATIENCE_S)
         a.sherd("sql", "-c", "INSERT INTO t VALUES (1)")
         b.kill()
 

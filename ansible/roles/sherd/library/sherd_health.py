@@ -2,7 +2,7 @@
 
 `goal` is one of:
   status   Returns at once with the service's state, and with the output and exit code of `sherd status`.
-  serving  Waits until the node's /health answers 200.
+  serving  Waits until the node's /health?logins=1 answers 200.
   whole    Then also waits until sherd_problems() finds nothing.
 
 The module presents the node's own certificate, and a cluster without certificates shows its status to everybody. So a
@@ -48,7 +48,7 @@ class Node:
             if self.certs:
                 context = ssl.create_default_context(cafile=f"{self.certs}/ca.crt")
                 connection = http.client.HTTPSConnection(*address, timeout=5, context=context)
-            connection.request("GET", "/health", headers={"Connection": "close"})
+            connection.request("GET", "/health?logins=1", headers={"Connection": "close"})
             with connection.getresponse() as response:
                 return "" if response.status == 200 else f"/health says {response.read().decode(errors='replace').strip()}"
         except (OSError, http.client.HTTPException) as error:
