@@ -545,12 +545,29 @@ static const char *copy_statement(struct arena *a, const struct copied_table *t,
                         t->columns, t->from, low, high, s->filter[0] != '\0' ? s->filter : "true");
 }
 
-/* To plan a query, PostgreSQL reads the functions in the table's indexes. That fails if one relies on
- * the search path. The COPY of a whole table is not planned. */
+/* Returns a row if the indexes or statistics of the table %u may call code of an owner that lacks the
+ * session's rights. */
+#define CODE_OF_OTHER_OWNER                                                                        \
+    "SELECT 1 FROM pg_class r JOIN (SELECT indrelid, 'pg_class'::regclass::oid, indexrelid "       \
+    "FROM pg_index UNION ALL SELECT stxrelid, tableoid, oid FROM pg_statistic_ext) "               \
+    "e (id, classid, objid) ON id = r.oid JOIN pg_depend USING (classid, objid) WHERE id = %u "    \
+    "AND refclassid = ANY ('{pg_proc,pg_operator,pg_type}'::regclass[]) "                          \
+    "AND (refclassid, refobjid) NOT IN (SELECT classid, objid FROM pg_depend WHERE deptype = 'e' " \
+    "UNION ALL SELECT tableoid, oid FROM pg_type WHERE typtype = 'e') "                            \
+    "AND NOT pg_has_role(relowner, current_user, 'MEMBER') LIMIT 1"
+
+/* To plan a query, PostgreSQL reads the functions in the table's indexes, and runs those with constant
+ * arguments. That fails if one relies on the search path. The COPY of a whole table is not planned. */
 static struct status *can_be_queried(struct fiber *f, struct upstream *u,
                                      const struct copied_table *t, bool *out)
 {
     SCOPED_ARENA(a);
+    struct upstream_rows code;
+    TRY(upstream_query(f, u, a, arena_printf(a, CODE_OF_OTHER_OWNER, t->source->oid), 1, &code));
+    if (code.n > 0 && !needs_query(t->source)) {
+        *out = false;
+        return NULL;
+    }
     const char *sql = arena_printf(a, "SAVEPOINT s; SELECT FROM %s LIMIT 0; RELEASE s", t->from);
     struct status *st = upstream_query(f, u, a, sql, 0, NULL);
     *out = st == NULL;
