@@ -61,12 +61,14 @@ static struct status *find_written(struct migration *m, const char *lacking, con
         "SELECT e.oid, CASE WHEN has_table_privilege(c.oid, 'SELECT') AND NOT relrowsecurity"
         " AND has_schema_privilege(relnamespace, 'USAGE')"
         " THEN format('FROM ONLY %%s WHERE xmin <> %%L LIMIT 1', c.oid::regclass, e.xmin)"
-        " ELSE '' END FROM " MEMBER_TABLES
+        " ELSE '' END, c.oid FROM " MEMBER_TABLES
         " WHERE e.oid = ANY ('%s') AND relkind = 'r' AND pg_relation_size(c.oid) > 0",
         lacking));
     for (int i = 0; i < tables.count; i++) {
         bool has_rows = false;
-        TRY(sql_any(&m->source, &has_rows, "SELECT %s", rows_text(&tables, i, 1)));
+        const char *query = arena_printf(m->a, "SELECT 1 %s", rows_text(&tables, i, 1));
+        TRY(sql_as_owner(&m->source, sql_literal(m->a, rows_text(&tables, i, 2)), &query));
+        TRY(sql_any(&m->source, &has_rows, "%s", query));
         found = has_rows ? arena_printf(m->a, "%s,%s", found, rows_text(&tables, i, 0)) : found;
     }
     *out = arena_printf(m->a, "{%s}", found);

@@ -44,6 +44,9 @@
 #define RUN_AS                                                                                     \
     ", CASE WHEN " IS_SUPERUSER " AND NOT " HAS_SUPERUSER_OWNER " THEN relowner::regrole END"
 
+/* Any other probe of a table has a fourth column: the tables for sql_as_owner(). */
+#define READS ", NULL, quote_literal(name)"
+
 /* A probe that runs the checks of the domains in a row of each table. */
 #define DOMAIN_PROBES                                                                              \
     "SELECT name, format('SELECT FROM (SELECT * FROM ONLY %1$s LIMIT 1) t"                         \
@@ -374,14 +377,15 @@ static const struct probe {
     {"22021 22P05",
      {SEVERITY_BLOCKS,
       "SELECT name, format('SELECT FROM ONLY %s t WHERE convert_to(ROW(t.*)::text, %L) IS NULL',"
-      " name, 'UTF8') FROM " RELATIONS " WHERE " IS_STREAMED
+      " name, 'UTF8')" READS " FROM " RELATIONS " WHERE " IS_STREAMED
       " AND current_setting('server_encoding') NOT IN ('UTF8', 'LATIN1')",
       "These tables have text that cannot be converted to UTF8.", "Correct it on the source."}},
     {"",
      {SEVERITY_BLOCKS,
       "SELECT format('%s.%I', name, attname), format('SELECT FROM %s WHERE octet_length(%2$I::text)"
-      " <> octet_length(convert_to(%2$I::text, %3$L)) LIMIT 1', name, attname, 'UTF8') "
-      "FROM " COLUMNS " JOIN pg_partitioned_table ON partrelid = r.oid AND attnum = ANY (partattrs)"
+      " <> octet_length(convert_to(%2$I::text, %3$L)) LIMIT 1', name, attname, 'UTF8')" READS
+      " FROM " COLUMNS
+      " JOIN pg_partitioned_table ON partrelid = r.oid AND attnum = ANY (partattrs)"
       " WHERE partstrat = 'h' AND attcollation <> 0"
       " AND current_setting('server_encoding') <> 'UTF8'",
       "These partition keys have other hashes in UTF8, so their rows would belong to other "
@@ -389,14 +393,15 @@ static const struct probe {
       "Partition the tables by another column, or convert the source to UTF8."}},
     {"",
      {SEVERITY_BLOCKS,
-      ENUM_HASH_PARTITIONS("inhparent::regclass, format('SELECT FROM %s LIMIT 1', name)"),
+      ENUM_HASH_PARTITIONS("inhparent::regclass, format('SELECT FROM %s LIMIT 1', name)" READS),
       "These tables are partitioned by the hash of an enum. It depends on OIDs, so their rows "
       "would belong to other partitions in the cluster.",
       "Partition them by list, or by the hash of another column."}},
     {"",
      {SEVERITY_BLOCKS,
       "SELECT format('%s.%I', name, attname), format('SELECT FROM ONLY %s WHERE %I::text ~ %L"
-      " LIMIT 1', name, attname, 'infinity') FROM " COLUMNS " JOIN pg_type t ON t.oid = atttypid"
+      " LIMIT 1', name, attname, 'infinity')" READS " FROM " COLUMNS
+      " JOIN pg_type t ON t.oid = atttypid"
       " WHERE " IS_STREAMED " AND current_setting('server_version_num')::int >= 170000"
       " AND ARRAY[t.oid, typbasetype] && '{interval,interval[]}'::regtype[]::oid[]",
       "These columns have infinite intervals, which sherd cannot store.",
@@ -405,7 +410,8 @@ static const struct probe {
      {SEVERITY_BLOCKS,
       "SELECT format('%s.%I', name, attname), format('SELECT FROM ONLY %s WHERE %s.geometrytype(%I)"
       " !~ %L AND %2$s.st_astext(%3$I) ~ %5$L LIMIT 1', name, extnamespace::regnamespace, attname,"
-      " '^(MULTI)?(POINT|LINESTRING|POLYGON)', 'CIRCULAR|CURVE|SURFACE|TIN|TRIANGLE') FROM " COLUMNS
+      " '^(MULTI)?(POINT|LINESTRING|POLYGON)', 'CIRCULAR|CURVE|SURFACE|TIN|TRIANGLE')" READS
+      " FROM " COLUMNS
       " JOIN pg_type t ON t.oid = atttypid JOIN pg_extension ON extname = 'postgis'"
       " JOIN pg_type g ON g.oid IN (t.oid, t.typbasetype) AND g.typnamespace = extnamespace"
       " WHERE " IS_STREAMED " AND g.typname IN ('geometry', 'geography')",
@@ -418,7 +424,7 @@ static const struct probe {
       "SELECT name, format('SELECT FROM ONLY %s WHERE 0::bigint %s > 65 << 20 LIMIT 1', name,"
       " string_agg(format('+ coalesce(%s(%I), 0)', CASE WHEN atttypid IN ('text'::regtype,"
       " 'varchar'::regtype, 'bytea'::regtype) THEN 'octet_length' ELSE 'pg_column_size' END,"
-      " attname), ' ')) FROM " COLUMNS " WHERE " IS_STREAMED " AND attlen = -1"
+      " attname), ' '))" READS " FROM " COLUMNS " WHERE " IS_STREAMED " AND attlen = -1"
       " AND pg_relation_size(reltoastrelid) > 256 << 10 GROUP BY name",
       "These tables have a row of more than 65 MB, which is sherd's limit.",
       "Divide or remove the longest values."}},
@@ -468,7 +474,8 @@ static const struct probe {
       " AND NOT EXISTS (SELECT FROM %s p WHERE %s) LIMIT 1', CASE relkind WHEN 'r' THEN 'ONLY' END,"
       " name, string_agg(format('num_nulls(c.%I) = 0', f.attname), ' AND '), confrelid::regclass,"
       " string_agg(format('p.%I OPERATOR(%s.%s) c.%I', p.attname, oprnamespace::regnamespace,"
-      " oprname, f.attname), ' AND ')) FROM " RELATIONS " JOIN pg_constraint ON conrelid = r.oid"
+      " oprname, f.attname), ' AND '))" READS " || ', ' || quote_literal(confrelid) FROM " RELATIONS
+      " JOIN pg_constraint ON conrelid = r.oid"
       " CROSS JOIN unnest(conkey, confkey, conpfeqop) k (own, other, equality)"
       " JOIN pg_attribute f ON f.attrelid = r.oid AND f.attnum = own"
       " JOIN pg_attribute p ON p.attrelid = confrelid AND p.attnum = other"
@@ -516,8 +523,9 @@ static const struct probe {
 
     {"42883",
      {SEVERITY_NOTE,
-      "SELECT name, format('SELECT FROM (SELECT DISTINCT * FROM ONLY %s) t WHERE false', name)"
-      " FROM " RELATIONS " WHERE " IS_STREAMED " AND relreplident = 'f' AND " HAS_NO_KEY,
+      "SELECT name, format('SELECT FROM (SELECT DISTINCT * FROM ONLY %s) t WHERE false', "
+      "name)" READS " FROM " RELATIONS " WHERE " IS_STREAMED
+      " AND relreplident = 'f' AND " HAS_NO_KEY,
       "The way back stops at the first update or delete in these tables, because PostgreSQL cannot "
       "compare their rows.",
       "Add primary keys, unless the tables only get inserts."}},
@@ -542,6 +550,16 @@ static struct status *apply_rule(struct migration *m, const struct rule *r, stru
     return NULL;
 }
 
+static struct status *end_probe(struct migration *m, struct status *st)
+{
+    if (st != NULL && !status_is(st, STATUS_INVALID)) {
+        return st;
+    }
+    struct status *ended = sql_run(&m->source, "ROLLBACK");
+    status_free(ended != NULL ? st : NULL);
+    return ended != NULL ? ended : st;
+}
+
 /* Code could undo a SET ROLE, but it cannot leave a SECURITY DEFINER function. */
 static struct status *probe_as(struct migration *m, const char *role, const char *sql, bool *out)
 {
@@ -552,12 +570,19 @@ static struct status *probe_as(struct migration *m, const char *role, const char
                 " GET DIAGNOSTICS n = ROW_COUNT; RETURN n > 0; END'; ALTER FUNCTION pg_temp.probe "
                 "OWNER TO %s;" PROBE_LIMITS "SELECT WHERE pg_temp.probe(%s)",
                 role, m->timeout_s, sql_literal(m->a, sql));
-    if (st != NULL && !status_is(st, STATUS_INVALID)) {
-        return st;
+    return end_probe(m, st);
+}
+
+static struct status *probe_tables(struct migration *m, const char *tables, const char *sql,
+                                   bool *out)
+{
+    const char *plain = arena_printf(m->a, "SELECT 1 FROM (%s) probe", sql), *query = plain;
+    TRY(sql_as_owner(&m->source, tables, &query));
+    if (query == plain) {
+        return sql_any(&m->source, out, PROBE_LIMITS "%s", m->timeout_s, sql);
     }
-    struct status *ended = sql_run(&m->source, "ROLLBACK");
-    status_free(ended != NULL ? st : NULL);
-    return ended != NULL ? ended : st;
+    return end_probe(m, sql_any(&m->source, out, "SET LOCAL statement_timeout = '%lds'; %s",
+                                m->timeout_s, query));
 }
 
 /* Appends the name to `found` if the rule applies, and to `unknown` if that could not be decided.
@@ -566,10 +591,11 @@ static struct status *run_probe(struct migration *m, const struct probe *p, cons
                                 int row, struct buf *found, struct buf *unknown)
 {
     const char *name = rows_text(r, row, 0), *sql = rows_text(r, row, 1),
-               *role = rows_text(r, row, 2);
-    bool applies;
-    struct status *st = role != NULL
-                            ? probe_as(m, role, sql, &applies)
+               *role = rows_text(r, row, 2), *tables = rows_text(r, row, 3);
+    bool applies = false;
+    struct status *st = role != NULL ? probe_as(m, role, sql, &applies)
+                        : tables != NULL
+                            ? probe_tables(m, tables, sql, &applies)
                             : sql_any(&m->source, &applies, PROBE_LIMITS "%s", m->timeout_s, sql);
     if (st != NULL && !status_is(st, STATUS_INVALID)) {
         return st;
@@ -604,7 +630,7 @@ static struct status *apply_probe(struct migration *m, const struct probe *p, st
     SCOPED_ROWS(r);
     SCOPED_BUF(found);
     SCOPED_BUF(unknown);
-    TRY(sql_rows(&m->source, &r, "SELECT *, NULL FROM (%s) probe", p->rule.query));
+    TRY(sql_rows(&m->source, &r, "SELECT *, NULL, NULL FROM (%s) probe", p->rule.query));
     for (int i = 0; i < r.count; i++) {
         progress_show(&progress, (double)i / r.count, rows_text(&r, i, 0));
         TRY(run_probe(m, p, &r, i, &found, &unknown));

@@ -188,9 +188,9 @@ struct status *sequences_lift_sql(struct migration *m, const char **out)
     return NULL;
 }
 
-/* For each sequence, and each numeric column that it is the identity or the default of, a statement that
- * raises the saved value by whole increments, since an application may use each as a block of ids.
- * The statement is NULL if there is no such column, for any other use, and for a sequence that stays open. */
+/* For each sequence, and each numeric column that it is the identity or the default of, a query for
+ * the saved value, raised by whole increments, since an application may use each as a block of ids.
+ * The query is NULL if there is no such column, for any other use, and for a sequence that stays open. */
 static const char raises_query[] =
     "WITH texts (source) AS (SELECT e FROM " ROUTINES ","
     " coalesce(nullif(prosrc, ''), pg_get_functiondef(p.oid)) e WHERE e ~* 'nextval'"
@@ -212,10 +212,10 @@ static const char raises_query[] =
     " UNION SELECT q.objid, NULL, NULL FROM texts, pg_depend q JOIN pg_class t ON t.oid = refobjid"
     " WHERE classid = t.tableoid AND deptype IN ('a', 'i') AND source ~* 'pg_get_serial_sequence'"
     " AND strpos(lower(source), lower(t.relname)) > 0)"
-    " SELECT name, CASE WHEN attname IS NOT NULL THEN format('UPDATE sherd_migrate.sequences"
-    " SET last_value = greatest(%9$s, least(%10$s, used::numeric"
-    " + (%8$s - (used::numeric - last_value) %% %8$s) %% %8$s)), is_called = true"
-    " FROM (SELECT %1$s(%2$I)::bigint AS used FROM %3$s"
+    " SELECT name, CASE WHEN attname IS NOT NULL THEN format('SELECT"
+    " greatest(%9$s, least(%10$s, used::numeric"
+    " + (%8$s - (used::numeric - last_value) %% %8$s) %% %8$s))"
+    " FROM sherd_migrate.sequences, (SELECT %1$s(%2$I)::bigint AS used FROM %3$s"
     " WHERE %2$I BETWEEN %4$s AND %5$s) u WHERE name = %6$L::regclass AND used %7$s last_value',"
     " CASE WHEN seqincrement > 0 THEN 'max' ELSE 'min' END, attname,"
     /* Row security that is forced on a partitioned table does not count for its partitions. */
@@ -224,7 +224,8 @@ static const char raises_query[] =
     "%s', attname, l.relid),"
     " '') FROM pg_partition_tree(attrelid) l WHERE isleaf)) END,"
     " seqmin + (seqincrement < 0)::int, seqmax - (seqincrement > 0)::int, name,"
-    " CASE WHEN seqincrement > 0 THEN '>=' ELSE '<=' END, seqincrement, seqmin, seqmax) END"
+    " CASE WHEN seqincrement > 0 THEN '>=' ELSE '<=' END, seqincrement, seqmin, seqmax) END,"
+    " attrelid"
     " FROM " RELATIONS " JOIN pg_sequence ON seqrelid = r.oid"
     " LEFT JOIN uses ON sequence = r.oid AND NOT seqcycle"
     " AND has_table_privilege(r.oid, 'UPDATE') LEFT JOIN (pg_attribute"
@@ -232,13 +233,29 @@ static const char raises_query[] =
     " JOIN pg_type t ON t.oid = atttypid AND typcategory = 'N' AND typname <> 'money')"
     " ON attrelid = relid AND attnum = number ORDER BY name";
 
+static struct status *raise_saved_value(struct migration *m, const char *sequence,
+                                        const char *query, const char *table)
+{
+    const char *value;
+    TRY(sql_as_owner(&m->source, sql_literal(m->a, table), &query));
+    TRY(sql_text(&m->source, &value, "%s", query));
+    if (value == NULL) {
+        return NULL;
+    }
+    return sql_run(&m->source,
+                   "UPDATE sherd_migrate.sequences SET last_value = %s::numeric, is_called = true"
+                   " WHERE name = %s::regclass",
+                   sql_literal(m->a, value), sql_literal(m->a, sequence));
+}
+
 struct status *sequences_raise(struct migration *m)
 {
     SCOPED_ROWS(r);
     TRY(sql_rows(&m->source, &r, "%s", raises_query));
     for (int i = 0; i < r.count; i++) {
         if (rows_text(&r, i, 1) != NULL) {
-            TRY(sql_run(&m->source, "%s", rows_text(&r, i, 1)));
+            TRY(raise_saved_value(m, rows_text(&r, i, 0), rows_text(&r, i, 1),
+                                  rows_text(&r, i, 2)));
         } else {
             say("The columns may not show how far the cluster has advanced the sequence %s. Raise "
                 "it with setval().",

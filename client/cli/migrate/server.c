@@ -466,6 +466,46 @@ struct status *sql_any(struct server *s, bool *out, const char *fmt, ...)
     return st;
 }
 
+/* The first owner that is no superuser, of the tables or else of their descendants, and the functions of
+ * the commands' queries that were revoked from it. */
+#define READING_ROLE                                                                               \
+    "WITH RECURSIVE tree (id, n) AS (SELECT id::oid, n FROM unnest(ARRAY[%s]::regclass[])"         \
+    " WITH ORDINALITY u (id, n) UNION SELECT inhrelid, n + 2 FROM tree JOIN pg_inherits"           \
+    " ON inhparent = id) SELECT relowner::regrole, (SELECT string_agg(oid::regprocedure::text, "   \
+    "', ')"                                                                                        \
+    " FROM pg_proc WHERE proname IN ('md5', 'convert_to', 'substr', 'left', 'concat')"             \
+    " AND oid < 16384 AND NOT has_function_privilege(relowner, oid, 'EXECUTE'))"                   \
+    " FROM tree JOIN pg_class r ON r.oid = id WHERE NOT " HAS_SUPERUSER_OWNER                      \
+    " ORDER BY n LIMIT 1"
+
+/* The view reads with the session's privileges, which row security does not limit. Code cannot leave the
+ * SECURITY DEFINER function, and the rollback undoes its settings and cursors. */
+struct status *sql_as_owner(struct server *s, const char *tables, const char **io_query)
+{
+    SCOPED_ROWS(r);
+    const char *is_superuser = PQparameterStatus(s->conn, "is_superuser");
+    if (s->is_sherd || (is_superuser != NULL && strcmp(is_superuser, "off") == 0)) {
+        return NULL;
+    }
+    TRY(sql_rows(s, &r, READING_ROLE, tables));
+    if (r.count == 0) {
+        return NULL;
+    }
+    const char *role = rows_text(&r, 0, 0), *revoked = rows_text(&r, 0, 1);
+    bool is_nested = PQtransactionStatus(s->conn) != PQTRANS_IDLE;
+    *io_query = arena_printf(
+        s->a,
+        "%s; CREATE TEMP VIEW answer AS %s; GRANT SELECT ON pg_temp.answer TO %s; %s"
+        " CREATE FUNCTION pg_temp.ask() RETURNS SETOF pg_temp.answer SECURITY DEFINER"
+        " LANGUAGE sql AS 'TABLE pg_temp.answer'; ALTER FUNCTION pg_temp.ask OWNER TO %s;"
+        " SET TRANSACTION READ ONLY; SELECT * FROM pg_temp.ask(); %s",
+        is_nested ? "SAVEPOINT ask" : "BEGIN", *io_query, role,
+        revoked != NULL ? arena_printf(s->a, "GRANT EXECUTE ON FUNCTION %s TO %s;", revoked, role)
+                        : "",
+        role, is_nested ? "ROLLBACK TO ask; RELEASE ask" : "ROLLBACK");
+    return NULL;
+}
+
 const char *rows_text(const struct rows *r, int row, int column)
 {
     return PQgetisnull(r->result, row, column) ? NULL : PQgetvalue(r->result, row, column);

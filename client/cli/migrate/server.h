@@ -96,6 +96,11 @@ struct status *sql_send(struct server *s, const char *sql) STATUS_MUST_CHECK;
 struct status *sql_wait(struct server *s, struct rows *out, void (*tick)(void *ctx),
                         void *ctx) STATUS_MUST_CHECK;
 
+/* Rewrites a superuser's SELECT on the source so that the code of its tables runs as their owner. Even
+ * planning runs such code, as that of an index. `tables` is a list of literals. The transaction, if
+ * there is one, must not be read-only. After an error of the query, the caller must roll back. */
+struct status *sql_as_owner(struct server *s, const char *tables, const char **io_query);
+
 const char *rows_text(const struct rows *r, int row, int column); /* NULL is SQL's NULL */
 double rows_number(const struct rows *r, int row, int column);    /* 0 for NULL */
 bool rows_true(const struct rows *r, int row, int column);

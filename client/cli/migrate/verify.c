@@ -17,6 +17,7 @@
 /* ---- snapshots ---- */
 
 #define BEGIN_SNAPSHOT "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY;"
+#define BEGIN_ON_SOURCE "BEGIN ISOLATION LEVEL REPEATABLE READ;" /* See sql_as_owner(). */
 
 /* An older snapshot of PostgreSQL sees no rows in a table that was truncated or rewritten. */
 static struct status *lock_source_tables(struct migration *m)
@@ -58,7 +59,7 @@ static struct status *snapshots_of_source(struct migration *m, long wait_s)
     }
     TRY(st);
     const char *position = sql_literal(m->a, rows_text(&slot, 0, 1));
-    TRY(sql_run(&m->source, BEGIN_SNAPSHOT "SET TRANSACTION SNAPSHOT %s",
+    TRY(sql_run(&m->source, BEGIN_ON_SOURCE "SET TRANSACTION SNAPSHOT %s",
                 sql_literal(m->a, rows_text(&slot, 0, 2))));
     TRY(lock_source_tables(m));
     server_close(&replication);
@@ -132,7 +133,7 @@ static struct status *snapshots_of_cluster(struct migration *m)
         }
         TRY(interruptible_pause(POLL_MS));
     }
-    TRY(sql_run(&m->source, BEGIN_SNAPSHOT "SELECT"));
+    TRY(sql_run(&m->source, BEGIN_ON_SOURCE "SELECT"));
     TRY(lock_source_tables(m));
     server_close(&holder);
     TRY(find_commit(m, mark, before, after, &commit));
@@ -251,7 +252,9 @@ static struct status *compare_groups(struct comparison *c, struct arena *a, cons
         }
         TRY(sql_run(servers[side], "SET LOCAL statement_timeout = %.0f", left_ms));
     }
-    TRY(sql_send(servers[0], query));
+    const char *on_source = query;
+    TRY(sql_as_owner(servers[0], sql_literal(a, c->table), &on_source));
+    TRY(sql_send(servers[0], on_source));
     TRY(sql_send(servers[1], query));
     c->rows = 0;
     for (int side = 0; side < 2; side++) {
@@ -330,7 +333,7 @@ static struct status *compare_tables(struct migration *m, double end_s)
         }
         c.fraction += rows_number(&tables, i, 3);
     }
-    TRY(sql_run(&m->source, "COMMIT"));
+    TRY(sql_run(&m->source, "ROLLBACK"));
     TRY(sql_run(&m->cluster, "COMMIT"));
     m->has_differences = different > 0;
     TRY(sql_run(&m->cluster,
@@ -407,7 +410,7 @@ struct status *verify_rows(struct migration *m, long wait_s)
 
 struct status *verify_fenced_rows(struct migration *m)
 {
-    TRY(sql_run(&m->source, BEGIN_SNAPSHOT "SELECT"));
+    TRY(sql_run(&m->source, BEGIN_ON_SOURCE "SELECT"));
     TRY(sql_run(&m->cluster, BEGIN_SNAPSHOT "SELECT"));
     struct status *st = compare_tables(m, clock_seconds() + (double)m->timeout_s);
     m->is_compared = st == NULL;

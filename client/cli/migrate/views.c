@@ -12,7 +12,7 @@
 /* A view's functions may rely on the application's settings: those of the database, and in the cluster
  * also those of the migration's role on the source. */
 #define DEFAULT_SETTINGS                                                                           \
-    "SET LOCAL search_path TO DEFAULT; SET LOCAL TimeZone TO DEFAULT;"                             \
+    "SET LOCAL TimeZone TO DEFAULT;"                                                               \
     "SET LOCAL DateStyle TO DEFAULT; SET LOCAL IntervalStyle TO DEFAULT;"                          \
     "SET LOCAL extra_float_digits TO DEFAULT; SET LOCAL bytea_output TO DEFAULT;"                  \
     "SET LOCAL lc_monetary TO DEFAULT; SET LOCAL xmloption TO DEFAULT;"                            \
@@ -62,20 +62,29 @@ struct opaque_view {
     const char *digest; /* of its rows after its last refresh; NULL before the first */
 };
 
+/* On the application's search path, its functions could take the place of the built-in ones. */
+static struct status *read_digest(struct server *s, struct opaque_view *view)
+{
+    const char *query = arena_printf(
+        s->a,
+        "SELECT concat(count(*), ' ',"
+        " coalesce(sum(('x' || left(md5(ROW(v.*)::text), 15))::bit(60)::bigint), 0)) FROM %s v",
+        view->name);
+    TRY(sql_run(s, "SET LOCAL search_path = ''"));
+    TRY(sql_as_owner(s, sql_literal(s->a, view->name), &query));
+    return sql_text(s, &view->digest, "%s", query);
+}
+
 /* A view that fails may have met an empty or outdated one, so it is moved behind the others. */
-static struct status *refresh_pass(struct server *s, struct opaque_view *views, int count,
-                                   bool *out_has_changed)
+static struct status *refresh_pass(struct server *s, const char *settings,
+                                   struct opaque_view *views, int count, bool *out_has_changed)
 {
     *out_has_changed = false;
     for (int i = 0, put_off = 0; i < count;) {
         struct opaque_view view = views[i];
         struct status *st =
-            sql_text(s, &views[i].digest,
-                     "SAVEPOINT refresh; REFRESH MATERIALIZED VIEW %s; RELEASE refresh;"
-                     "SELECT concat(count(*), ' ',"
-                     " coalesce(sum(('x' || left(md5(ROW(v.*)::text), 15))::bit(60)::bigint), 0))"
-                     " FROM %s v",
-                     view.name, view.name);
+            sql_run(s, "SAVEPOINT refresh; %s REFRESH MATERIALIZED VIEW %s; RELEASE refresh",
+                    settings, view.name);
         if (is_error_of_view(st) && ++put_off < count - i) {
             status_free(st);
             memmove(views + i, views + i + 1, (size_t)(count - i - 1) * sizeof(*views));
@@ -84,6 +93,7 @@ static struct status *refresh_pass(struct server *s, struct opaque_view *views, 
             continue;
         }
         TRY(about_view(st, view.name));
+        TRY(about_view(read_digest(s, &views[i]), view.name));
         *out_has_changed |= view.digest == NULL || strcmp(view.digest, views[i].digest) != 0;
         put_off = 0;
         i++;
@@ -96,7 +106,7 @@ static struct status *refresh_opaque(struct server *s, const char *settings,
                                      struct opaque_view *views, int count)
 {
     bool has_changed = false;
-    TRY(sql_run(s, "BEGIN ISOLATION LEVEL REPEATABLE READ; %s%s", settings,
+    TRY(sql_run(s, "BEGIN ISOLATION LEVEL REPEATABLE READ; %s",
                 s->is_sherd ? BEHIND_THE_FENCE : ""));
     for (int pass = 0; pass == 0 || (has_changed && count > 1); pass++) {
         if (pass > count || pass == PASSES_MAX) {
@@ -105,7 +115,7 @@ static struct status *refresh_opaque(struct server *s, const char *settings,
                 pass);
             break;
         }
-        TRY(refresh_pass(s, views, count, &has_changed));
+        TRY(refresh_pass(s, settings, views, count, &has_changed));
     }
     return sql_run(s, "COMMIT");
 }

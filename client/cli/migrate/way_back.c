@@ -71,13 +71,48 @@ static struct status *publish(struct migration *m, const char *tables)
 
 static struct status *find_filled(struct migration *m, const char *tables, const char **out)
 {
-    const char *query;
+    SCOPED_ROWS(names);
+    SCOPED_BUF(filled);
+    TRY(sql_rows(&m->source, &names, "SELECT unnest(%s::text[])", tables));
+    for (int i = 0; i < names.count; i++) {
+        bool has_rows;
+        const char *name = rows_text(&names, i, 0), *literal = sql_literal(m->a, name);
+        const char *query = arena_printf(m->a, "SELECT 1 FROM ONLY %s LIMIT 1", name);
+        TRY(sql_as_owner(&m->source, literal, &query));
+        TRY(sql_any(&m->source, &has_rows, "%s", query));
+        if (has_rows) {
+            buf_printf(&filled, "%s%s", filled.len > 0 ? ", " : "", literal);
+        }
+    }
+    buf_put_u8(&filled, 0);
+    return sql_text(&m->source, out, "SELECT nullif(ARRAY[%s]::text[], '{}')",
+                    (const char *)filled.data);
+}
+
+/* Planning a DELETE can run the functions of indexes and statistics, and sql_as_owner() cannot write.
+ * That does not matter if the way back itself runs them with the migration's rights. */
+static struct status *check_planned_code(struct migration *m, const char *tables)
+{
+    const char *object;
+    if (server_major(&m->source) < 16) {
+        return NULL;
+    }
     TRY(sql_text(
-        &m->source, &query,
-        "SELECT string_agg(format('SELECT %%L AS name WHERE EXISTS (SELECT FROM ONLY %%s)',"
-        " t, t), ' UNION ALL ') FROM unnest(%s::text[]) t",
-        tables));
-    return sql_text(&m->source, out, "SELECT array_agg(name) FROM (%s) t", query);
+        &m->source, &object,
+        "SELECT pg_describe_object(classid, objid, 0) FROM pg_class r JOIN (SELECT indrelid,"
+        " 'pg_class'::regclass::oid, indexrelid FROM pg_index UNION ALL SELECT stxrelid, tableoid,"
+        " oid FROM pg_statistic_ext) e (id, classid, objid) ON id = r.oid"
+        " JOIN pg_depend USING (classid, objid) WHERE id = ANY (%s::regclass[])"
+        " AND refclassid = ANY ('{pg_proc,pg_operator,pg_type}'::regclass[])"
+        " AND (refclassid, refobjid) NOT IN (SELECT classid, objid FROM pg_depend"
+        " WHERE deptype = 'e' UNION ALL SELECT tableoid, oid FROM pg_type WHERE typtype = 'e')"
+        " AND current_setting('is_superuser') = 'on' AND NOT " HAS_SUPERUSER_OWNER
+        " AND EXISTS (SELECT FROM pg_subscription WHERE subname = '%s'"
+        " AND NOT subrunasowner AND " IS_SUBSCRIPTION_HERE ")",
+        tables, m->name));
+    return object != NULL
+               ? status_new(INVALID, "%s could run its owner's code as a superuser", object)
+               : NULL;
 }
 
 /* The statements that disable, and that enable again, the triggers and rules that a DELETE from the tables
@@ -95,14 +130,16 @@ static struct status *find_filled(struct migration *m, const char *tables, const
     " CASE state WHEN 'A' THEN 'ALWAYS' WHEN 'R' THEN 'REPLICA' END, kind, name), '')"             \
     " FROM mode, reached JOIN pg_class r ON r.oid = id"                                            \
     " JOIN (SELECT tgrelid, 'TRIGGER', tgname, tgenabled::text FROM pg_trigger"                    \
-    " WHERE NOT tgisinternal AND tgname <> 'sherd_migrate_fence'"                                  \
+    " WHERE NOT tgisinternal AND (tgname <> 'sherd_migrate_fence' OR tgrelid <> ALL "              \
+    "(%s::regclass[])"                                                                             \
+    " AND tgfoid IS DISTINCT FROM to_regprocedure('sherd_migrate.refuse_write()'))"                \
     " UNION ALL SELECT ev_class, 'RULE', rulename, ev_enabled::text FROM pg_rewrite)"              \
     " c (id, kind, name, state) USING (id)"                                                        \
     " WHERE state NOT IN ('D', idle) AND NOT pg_has_role(relowner, current_user, 'MEMBER')"
 
 /* One statement deletes from all, because they may refer to each other. If the role may, it runs as a
  * replica, for which other foreign keys and triggers do not count. An interrupted command may have
- * fenced the tables. The lock keeps their owners from adding a trigger meanwhile. */
+ * fenced the tables. The lock keeps their owners from adding code meanwhile. */
 static struct status *move_rows_aside(struct migration *m, const char *tables)
 {
     const char *sql, *list;
@@ -117,10 +154,12 @@ static struct status *move_rows_aside(struct migration *m, const char *tables)
         " ' UNION ALL ') FROM unnest(%s::text[]) WITH ORDINALITY u (t, n)",
         tables));
     TRY(sql_rows(&m->source, &switches,
-                 "BEGIN; SET LOCAL lock_timeout = '%lds'; LOCK ONLY %s IN ROW EXCLUSIVE MODE;"
+                 "BEGIN; SET LOCAL lock_timeout = '%lds'; LOCK ONLY %s IN SHARE ROW EXCLUSIVE MODE;"
+                 " SET LOCAL constraint_exclusion = off;"
                  " DO 'BEGIN SET LOCAL session_replication_role = replica;"
                  " EXCEPTION WHEN insufficient_privilege THEN NULL; END';" SWITCHES_OF_OTHERS_CODE,
-                 m->timeout_s, list, tables));
+                 m->timeout_s, list, tables, tables));
+    TRY(check_planned_code(m, tables));
     if (rows_text(&switches, 0, 0) != NULL) { /* ALTER TABLE refuses a table with pending checks. */
         sql = arena_printf(m->a, "%s %s; SET CONSTRAINTS ALL IMMEDIATE; %s",
                            rows_text(&switches, 0, 0), sql, rows_text(&switches, 0, 1));
@@ -192,8 +231,10 @@ static struct status *subscribe(struct migration *m, const char *tables)
     }
     struct status *st = empty_on_source(m, tables);
     if (status_is(st, STATUS_INVALID)) {
-        st = status_hint(st, "If a foreign key or a trigger is in the way, drop it on the source "
-                             "until this command has passed. Or let a superuser run GRANT SET ON "
+        st = status_hint(st, "If a foreign key, a trigger, an index or a statistics object is in "
+                             "the way, drop it on the source "
+                             "until this command has passed. For the first two, a superuser can "
+                             "instead run GRANT SET ON "
                              "PARAMETER session_replication_role for the role.");
     }
     TRY(status_wrap(st, "could not empty the new tables"));

@@ -725,8 +725,76 @@ def new_tables_get_no_more_rights(shared, cluster):
             before = sorted(query(source, states))
             expect_text(m.run("verify"), "tables are equal")
             same(before, sorted(query(source, states)))
-        same([(3,)], query(source, "SELECT count(*) FROM sherd_migrate.replaced_rows"))
+        query(source, "REVOKE SET ON PARAMETER session_replication_role FROM emptier")
+        for db in source, m.in_cluster():
+            query(db, """SET LOCAL ROLE tenant; CREATE TABLE p (a int PRIMARY KEY) PARTITION BY LIST (a);
+                CREATE TABLE p1 PARTITION OF p DEFAULT; CREATE TABLE c (a int PRIMARY KEY REFERENCES p ON DELETE CASCADE);
+                CREATE UNLOGGED TABLE obstacle (a int REFERENCES p); INSERT INTO p VALUES (1)""")
+        query(source, """SET LOCAL ROLE tenant; CREATE TRIGGER own AFTER DELETE ON p FOR EACH ROW EXECUTE FUNCTION tell();
+            CREATE TRIGGER sherd_migrate_fence AFTER DELETE ON c EXECUTE FUNCTION tell();
+            INSERT INTO obstacle VALUES (1)""")
+        before = sorted(query(source, states))
+        expect_text(m.run("verify", code=1), "violates foreign key")
+        query(source, "DELETE FROM obstacle")
+        expect_text(m.run("verify"), "tables are equal")
+        same(before, sorted(query(source, states)))
+        same([(4,)], query(source, "SELECT count(*) FROM sherd_migrate.replaced_rows"))
         m.run("finish")
+
+
+# No row reaches the calls in the indexes, where sherd would refuse current_user.
+OWNERS_CODE = """CREATE ROLE coder; GRANT CREATE ON SCHEMA public TO coder; SET ROLE coder;
+    CREATE FUNCTION tell(kind text) RETURNS int IMMUTABLE LANGUAGE plpgsql AS $$BEGIN
+        IF current_user <> 'coder' THEN RAISE WARNING 'ran as %: %', current_user, kind; END IF;
+        RETURN 0; END$$;
+    CREATE FUNCTION fire() RETURNS trigger LANGUAGE plpgsql AS $$BEGIN PERFORM public.tell('trigger'); RETURN NULL; END$$;
+    CREATE FUNCTION concat(bigint, text, numeric) RETURNS text LANGUAGE plpgsql AS $$BEGIN RAISE 'overload ran as %', current_user; END$$;
+    CREATE DOMAIN positive AS int CHECK (VALUE > tell('domain'));
+    CREATE TABLE t (a serial PRIMARY KEY CHECK (a > tell('check')), b positive DEFAULT 1 + tell('default'), c interval,
+        d int GENERATED ALWAYS AS (a + tell('generated')) STORED);
+    CREATE INDEX ON t ((CASE WHEN a < 0 THEN tell('index') END)) WHERE CASE WHEN a < 0 THEN a > tell('predicate') END;
+    CREATE STATISTICS s ON (a + tell('statistics')) FROM t;
+    CREATE TRIGGER own AFTER INSERT OR DELETE ON t FOR EACH ROW EXECUTE FUNCTION fire();
+    CREATE POLICY own ON t USING (a > tell('policy')); ALTER TABLE t ENABLE ROW LEVEL SECURITY;
+    CREATE TABLE parts (a serial PRIMARY KEY REFERENCES t) PARTITION BY RANGE (a);
+    CREATE TABLE part PARTITION OF parts FOR VALUES FROM (0) TO (9);
+    CREATE INDEX ON parts ((CASE WHEN a < 0 THEN tell('index of a partition') END));
+    INSERT INTO t DEFAULT VALUES; INSERT INTO parts DEFAULT VALUES;
+    CREATE TABLE large (a int PRIMARY KEY, b text) WITH (fillfactor = 10); CREATE STATISTICS l ON (a + tell('large table')) FROM large;
+    INSERT INTO large SELECT generate_series(1, 600), repeat('x', 500);
+    CREATE MATERIALIZED VIEW v AS SELECT a + tell('view') AS a FROM t;
+    CREATE INDEX ON v ((CASE WHEN a < 0 THEN tell('index of a view') END))"""
+
+
+def superuser_runs_no_code_of_owners(shared, cluster):
+    """Even a plain SELECT runs a table's code, because the planner evaluates immutable calls with constant arguments."""
+    logged = ["logging_collector = on", "log_filename = 'all'"]
+    with Source(max(shared.major, 17), settings=SOURCE_SETTINGS + logged) as pg:
+        m = source_with(pg, cluster, "coded", OWNERS_CODE)
+        try:
+            said = m.run("check")
+            expect("could not be ruled out" not in said, said)
+            for verb in "start", "status", "cutover":
+                m.run(verb)
+            source = m.on_source(options="-c default_transaction_read_only=off")
+            for db in source, m.in_cluster():
+                query(db, """SET LOCAL ROLE coder; CREATE TABLE late (a positive PRIMARY KEY CHECK (a > tell('late check')));
+                    CREATE INDEX coded ON late ((CASE WHEN a < 0 THEN tell('late index') END)); INSERT INTO late VALUES (1)""")
+            query(m.in_cluster(), "INSERT INTO t (a) VALUES (5); INSERT INTO parts VALUES (5)")
+            expect_text(m.run("verify", code=1), "index public.coded")
+            query(source, "DROP INDEX coded")
+            query(m.in_cluster(), "DROP INDEX coded")
+            m.run("back")
+            m.run("cutover")
+            query(m.on_source(options="-c default_transaction_read_only=off"), """REVOKE SELECT ON part FROM coder;
+                ALTER TABLE t FORCE ROW LEVEL SECURITY; REVOKE EXECUTE ON FUNCTION md5(bytea) FROM PUBLIC""")
+            expect_text(m.run("verify"), "All 605 rows")
+            m.run("reopen", "--force")
+            same([(6, 6)], query(m.on_source(), "SELECT nextval('t_a_seq'), nextval('parts_a_seq')"))
+            m.run("abort")
+        finally:
+            ran = set(re.findall(r"WARNING: +(ran as .*)", one(m.on_source(), "SELECT pg_read_file('log/all')")))
+            expect(not ran, "\n".join(sorted(ran)))
 
 
 def createrole_stays_limited(shared, cluster):
@@ -839,7 +907,7 @@ def main():
             truncate_during_a_comparison, cluster_opened_by_hand, views_of_a_role_with_settings, late_changes_of_the_source,
             views_behind_policies_and_views_that_write, constraints_on_existing_indexes, rights_that_change_twice,
             createrole_stays_limited, way_back_acts_as_owners, owner_lacks_a_built_in_function,
-            way_back_keeps_the_chosen_role, new_tables_get_no_more_rights, interruptions]
+            way_back_keeps_the_chosen_role, new_tables_get_no_more_rights, superuser_runs_no_code_of_owners, interruptions]
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--postgres", type=int, default=15)
     parser.add_argument("--long", action="store_true")
