@@ -514,6 +514,6 @@ void roles_ask_at_start(struct router *r)
 {
     if (meta_get(r->meta, slice_str(META_KEY_FEED), NULL, NULL)) {
         r->shared->is_asking_other_site = true;
-        task_start(r, FIBER_STACK_LARGE, ask_other, r);
+        task_start_cancellable(r, ask_other, r);
     }
 }

@@ -493,6 +493,16 @@ def early_start(stack):
         write.result()
 
 
+def stop_while_asking(stack):
+    """A node stops without waiting for the other site's answer."""
+    a, b = replaced_primary(stack)
+    stack.enter_context(socket.create_server(("127.0.0.1", a.ports[0])))  # It never answers.
+    b.standby("set", f"{a.connection} connect_timeout={PATIENCE_S}")
+    b.kill()
+    b.start()
+    same(b.nodes.stop(), 0)
+
+
 def probe(a, path):
     with contextlib.closing(http.client.HTTPConnection("127.0.0.1", a.nodes.ports["http"], timeout=PATIENCE_S)) as conn:
         conn.request("GET", path)
@@ -533,7 +543,7 @@ def main():
     p.add_argument("cases", nargs="*")
     slow = [loss_in_comparison, lost_settings, late_start, readers_of_rejoin, readers_of_old_rows, low_disks, dropped_databases,
             mistake_in_outage, delayed_subscription, late_jobs, stalled_branches, dropped_subscription, lost_records, delayed_rejoin,
-            harmless_changes, absent_standby, silent_addresses, early_start, call_through_balancer]
+            harmless_changes, absent_standby, silent_addresses, early_start, stop_while_asking, call_through_balancer]
     return run_chosen([mistake], slow, p.parse_args())
 
 
