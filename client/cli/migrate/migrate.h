@@ -137,6 +137,15 @@ struct migration {
     " UNION ALL SELECT unnest('{INSERT,UPDATE,DELETE}'::text[]) FROM pg_auth_members"              \
     " WHERE roleid = to_regrole('pg_write_all_data'))"
 #define HAS_SUPERUSER_OWNER "relowner IN (SELECT oid FROM pg_roles WHERE rolsuper)"
+/* For a FROM clause on the source: the indexes and statistics that may call the application's code when a
+ * query of the table `id` is planned. */
+#define PLANNED_CODE                                                                               \
+    "(SELECT e.* FROM (SELECT indrelid, 'pg_class'::regclass::oid, indexrelid FROM pg_index"       \
+    " UNION ALL SELECT stxrelid, tableoid, oid FROM pg_statistic_ext) e (id, classid, objid)"      \
+    " JOIN pg_depend USING (classid, objid)"                                                       \
+    " WHERE refclassid = ANY ('{pg_proc,pg_operator,pg_type}'::regclass[])"                        \
+    " AND (refclassid, refobjid) NOT IN (SELECT classid, objid FROM pg_depend"                     \
+    " WHERE deptype = 'e' UNION ALL SELECT tableoid, oid FROM pg_type WHERE typtype = 'e')) e"
 /* For a FROM clause on the source: the tables, as srrelid, of the subscription that %s names. */
 #define SUBSCRIBED                                                                                 \
     "pg_subscription_rel JOIN pg_subscription s ON s.oid = srsubid AND subname = '%s'"

@@ -467,19 +467,23 @@ struct status *sql_any(struct server *s, bool *out, const char *fmt, ...)
 }
 
 /* The first owner that is no superuser, of the tables or else of their descendants, and the functions of
- * the commands' queries that were revoked from it. */
+ * the commands' queries that were revoked from it. Then the statements that disable the event triggers. */
 #define READING_ROLE                                                                               \
     "WITH RECURSIVE tree (id, n) AS (SELECT id::oid, n FROM unnest(ARRAY[%s]::regclass[])"         \
     " WITH ORDINALITY u (id, n) UNION SELECT inhrelid, n + 2 FROM tree JOIN pg_inherits"           \
     " ON inhparent = id) SELECT relowner::regrole, (SELECT string_agg(oid::regprocedure::text, "   \
     "', ')"                                                                                        \
     " FROM pg_proc WHERE proname IN ('md5', 'convert_to', 'substr', 'left', 'concat')"             \
-    " AND oid < 16384 AND NOT has_function_privilege(relowner, oid, 'EXECUTE'))"                   \
+    " AND oid < 16384 AND NOT has_function_privilege(relowner, oid, 'EXECUTE')),"                  \
+    " (SELECT coalesce(string_agg('ALTER EVENT TRIGGER ' || name || ' DISABLE;', '' ORDER BY "     \
+    "name),"                                                                                       \
+    " '') FROM " EVENT_TRIGGERS " WHERE evtevent ~ '^ddl')"                                        \
     " FROM tree JOIN pg_class r ON r.oid = id WHERE NOT " HAS_SUPERUSER_OWNER                      \
     " ORDER BY n LIMIT 1"
 
 /* The view reads with the session's privileges, which row security does not limit. Code cannot leave the
- * SECURITY DEFINER function, and the rollback undoes its settings and cursors. */
+ * SECURITY DEFINER function, and the rollback undoes its settings and cursors. An event trigger could
+ * refuse the view or add rows to the table. Other sessions never see it disabled. */
 struct status *sql_as_owner(struct server *s, const char *tables, const char **io_query)
 {
     SCOPED_ROWS(r);
@@ -495,11 +499,11 @@ struct status *sql_as_owner(struct server *s, const char *tables, const char **i
     bool is_nested = PQtransactionStatus(s->conn) != PQTRANS_IDLE;
     *io_query = arena_printf(
         s->a,
-        "%s; CREATE TEMP VIEW answer AS %s; GRANT SELECT ON pg_temp.answer TO %s; %s"
+        "%s; %s CREATE TEMP VIEW answer AS %s; GRANT SELECT ON pg_temp.answer TO %s; %s"
         " CREATE FUNCTION pg_temp.ask() RETURNS SETOF pg_temp.answer SECURITY DEFINER"
         " LANGUAGE sql AS 'TABLE pg_temp.answer'; ALTER FUNCTION pg_temp.ask OWNER TO %s;"
         " SET TRANSACTION READ ONLY; SELECT * FROM pg_temp.ask(); %s",
-        is_nested ? "SAVEPOINT ask" : "BEGIN", *io_query, role,
+        is_nested ? "SAVEPOINT ask" : "BEGIN", rows_text(&r, 0, 2), *io_query, role,
         revoked != NULL ? arena_printf(s->a, "GRANT EXECUTE ON FUNCTION %s TO %s;", revoked, role)
                         : "",
         role, is_nested ? "ROLLBACK TO ask; RELEASE ask" : "ROLLBACK");

@@ -180,6 +180,7 @@ static struct status *take_snapshots(struct migration *m, struct server *from, l
 struct comparison {
     struct migration *m;
     const char *table, *columns, *key; /* as SQL; without a primary key, the key is all columns */
+    bool has_code;                     /* whether the table is in PLANNED_CODE */
     struct progress progress;
     double fraction;
     double rows;  /* on the source, in the groups that were compared last */
@@ -253,7 +254,9 @@ static struct status *compare_groups(struct comparison *c, struct arena *a, cons
         TRY(sql_run(servers[side], "SET LOCAL statement_timeout = %.0f", left_ms));
     }
     const char *on_source = query;
-    TRY(sql_as_owner(servers[0], sql_literal(a, c->table), &on_source));
+    if (c->has_code) { /* This takes a transaction ID, for which the server's new slots wait. */
+        TRY(sql_as_owner(servers[0], sql_literal(a, c->table), &on_source));
+    }
     TRY(sql_send(servers[0], on_source));
     TRY(sql_send(servers[1], query));
     c->rows = 0;
@@ -310,8 +313,10 @@ static struct status *compare_tables(struct migration *m, double end_s)
     int different = 0;
     SCOPED_ROWS(tables);
     TRY(sql_rows(&m->source, &tables,
-                 "SELECT name, columns, coalesce(key, columns), size / sum(size) OVER () FROM"
-                 " (SELECT name, pg_table_size(r.oid) + 8192.0 AS size,"
+                 "SET LOCAL constraint_exclusion = off;" /* It would run the code of constraints. */
+                 "SELECT name, columns, coalesce(key, columns), size / sum(size) OVER (),"
+                 " oid IN (SELECT id FROM " PLANNED_CODE ") FROM"
+                 " (SELECT name, r.oid, pg_table_size(r.oid) + 8192.0 AS size,"
                  " coalesce(string_agg(quote_ident(attname), ', ' ORDER BY attnum), '') AS columns,"
                  " string_agg(quote_ident(attname), ', ' ORDER BY attnum)"
                  " FILTER (WHERE attnum = ANY (conkey)) AS key FROM " RELATIONS
@@ -324,6 +329,7 @@ static struct status *compare_tables(struct migration *m, double end_s)
         c.table = rows_text(&tables, i, 0);
         c.columns = rows_text(&tables, i, 1);
         c.key = rows_text(&tables, i, 2);
+        c.has_code = rows_true(&tables, i, 4);
         show_progress(&c);
         TRY(compare_groups(&c, a, NULL, "true", &whole));
         rows += c.rows;

@@ -97,19 +97,13 @@ static struct status *check_planned_code(struct migration *m, const char *tables
     if (server_major(&m->source) < 16) {
         return NULL;
     }
-    TRY(sql_text(
-        &m->source, &object,
-        "SELECT pg_describe_object(classid, objid, 0) FROM pg_class r JOIN (SELECT indrelid,"
-        " 'pg_class'::regclass::oid, indexrelid FROM pg_index UNION ALL SELECT stxrelid, tableoid,"
-        " oid FROM pg_statistic_ext) e (id, classid, objid) ON id = r.oid"
-        " JOIN pg_depend USING (classid, objid) WHERE id = ANY (%s::regclass[])"
-        " AND refclassid = ANY ('{pg_proc,pg_operator,pg_type}'::regclass[])"
-        " AND (refclassid, refobjid) NOT IN (SELECT classid, objid FROM pg_depend"
-        " WHERE deptype = 'e' UNION ALL SELECT tableoid, oid FROM pg_type WHERE typtype = 'e')"
-        " AND current_setting('is_superuser') = 'on' AND NOT " HAS_SUPERUSER_OWNER
-        " AND EXISTS (SELECT FROM pg_subscription WHERE subname = '%s'"
-        " AND NOT subrunasowner AND " IS_SUBSCRIPTION_HERE ")",
-        tables, m->name));
+    TRY(sql_text(&m->source, &object,
+                 "SELECT pg_describe_object(classid, objid, 0) FROM pg_class r JOIN " PLANNED_CODE
+                 " ON id = r.oid WHERE id = ANY (%s::regclass[])"
+                 " AND current_setting('is_superuser') = 'on' AND NOT " HAS_SUPERUSER_OWNER
+                 " AND EXISTS (SELECT FROM pg_subscription WHERE subname = '%s'"
+                 " AND NOT subrunasowner AND " IS_SUBSCRIPTION_HERE ")",
+                 tables, m->name));
     return object != NULL
                ? status_new(INVALID, "%s could run its owner's code as a superuser", object)
                : NULL;

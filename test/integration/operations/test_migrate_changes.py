@@ -797,6 +797,23 @@ def superuser_runs_no_code_of_owners(shared, cluster):
             expect(not ran, "\n".join(sorted(ran)))
 
 
+def comparison_leaves_the_source_alone(pg, cluster):
+    """It fires no event trigger. For a table without code it runs no DDL, whose transaction ID would hold up new slots."""
+    m = source_with(pg, cluster, "audited", """CREATE TABLE plain (a int PRIMARY KEY); CREATE TABLE audit (a serial PRIMARY KEY);
+        CREATE FUNCTION twice(int) RETURNS int IMMUTABLE LANGUAGE sql AS 'SELECT 2 * $1'; CREATE INDEX ON audit (twice(a));
+        ALTER TABLE plain OWNER TO app; ALTER TABLE audit OWNER TO app;
+        CREATE FUNCTION note() RETURNS event_trigger LANGUAGE plpgsql AS 'BEGIN INSERT INTO public.audit DEFAULT VALUES; END'""")
+    m.run("start")
+    source = m.on_source()
+    query(source, "CREATE EVENT TRIGGER note ON ddl_command_end EXECUTE FUNCTION note(); ALTER EVENT TRIGGER note ENABLE ALWAYS")
+    m.url += "?options=-clog_statement%3Dddl"
+    expect_text(m.run("verify"), "All 0 rows of 2 tables are equal")
+    same([("A", False)], query(source, "SELECT evtenabled, is_called FROM pg_event_trigger, audit_a_seq"))
+    with open(f"{pg.dir}/log") as log:
+        same(["audit"], re.findall(r"CREATE TEMP VIEW .* FROM ONLY public\.(audit|plain) ", log.read()))
+    m.run("abort")
+
+
 def createrole_stays_limited(shared, cluster):
     with Source(max(shared.major, 17), settings=SOURCE_SETTINGS) as pg:
         m = source_with(pg, cluster, "with_hr", "CREATE TABLE t (id int PRIMARY KEY); CREATE ROLE hr CREATEROLE")
@@ -907,7 +924,8 @@ def main():
             truncate_during_a_comparison, cluster_opened_by_hand, views_of_a_role_with_settings, late_changes_of_the_source,
             views_behind_policies_and_views_that_write, constraints_on_existing_indexes, rights_that_change_twice,
             createrole_stays_limited, way_back_acts_as_owners, owner_lacks_a_built_in_function,
-            way_back_keeps_the_chosen_role, new_tables_get_no_more_rights, superuser_runs_no_code_of_owners, interruptions]
+            way_back_keeps_the_chosen_role, new_tables_get_no_more_rights, superuser_runs_no_code_of_owners,
+            comparison_leaves_the_source_alone, interruptions]
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--postgres", type=int, default=15)
     parser.add_argument("--long", action="store_true")
