@@ -474,7 +474,7 @@ static const struct probe {
       " AND NOT EXISTS (SELECT FROM %s p WHERE %s) LIMIT 1', CASE relkind WHEN 'r' THEN 'ONLY' END,"
       " name, string_agg(format('num_nulls(c.%I) = 0', f.attname), ' AND '), confrelid::regclass,"
       " string_agg(format('p.%I OPERATOR(%s.%s) c.%I', p.attname, oprnamespace::regnamespace,"
-      " oprname, f.attname), ' AND '))" READS " || ', ' || quote_literal(confrelid) FROM " RELATIONS
+      " oprname, f.attname), ' AND '))" READS " || format(', %L', confrelid) FROM " RELATIONS
       " JOIN pg_constraint ON conrelid = r.oid"
       " CROSS JOIN unnest(conkey, confkey, conpfeqop) k (own, other, equality)"
       " JOIN pg_attribute f ON f.attrelid = r.oid AND f.attnum = own"
