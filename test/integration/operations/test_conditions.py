@@ -325,6 +325,7 @@ def hours_pass(stack):
     query(db, f"DROP PUBLICATION {way_back}")
     query(db, "ALTER ARCHIVE a SET (hold = '1s')")
     poll(lambda: "released" in (query(db, "SELECT error FROM sherd_archives")[0][0] or ""), "the safepoint is released")
+    query(db, "ALTER ARCHIVE a SET (hold = '1d')")  # Otherwise the next jump of the clock can open a second gap.
     query(db, "BACKUP a")
     w.sees("ArchiveGap", 'archive "a" has a gap from', label='archive="a"')
     query(db, "ALTER ARCHIVE a SET (keep = '1s')")
