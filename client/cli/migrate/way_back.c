@@ -89,24 +89,55 @@ static struct status *find_filled(struct migration *m, const char *tables, const
                     (const char *)filled.data);
 }
 
-/* Planning a DELETE can run the functions of indexes and statistics, and sql_as_owner() cannot write.
- * That does not matter if the way back itself runs them with the migration's rights. */
-static struct status *check_planned_code(struct migration *m, const char *tables)
+/* The session plans this DELETE with its own rights. One statement deletes from all tables, because they
+ * may refer to each other. */
+#define MOVE_TOGETHER                                                                              \
+    "'WITH ' || string_agg(format('gone_%%s AS (DELETE FROM ONLY %%s t'"                           \
+    " || ' RETURNING %%L::text, ROW(t.*)::text)', n, t, t), ', ')"                                 \
+    " || ' INSERT INTO sherd_migrate.replaced_rows '"                                              \
+    " || string_agg('TABLE gone_' || n::text, ' UNION ALL ')"
+
+/* A format for the table and its owner. REFRESH is a security-restricted operation of the view's owner, so
+ * the table's code leaves no setting, cursor or deferred trigger in the session. Unlike sql_as_owner(), it
+ * can keep its writes. */
+#define MOVE_AS_OWNER                                                                              \
+    "CREATE TEMP VIEW old_rows AS SELECT %1$L::text AS name, ROW(t.*)::text FROM ONLY %1$s t;"     \
+    " CREATE TEMP VIEW kept_rows AS TABLE sherd_migrate.replaced_rows;"                            \
+    " CREATE FUNCTION sherd_migrate.move_rows() RETURNS int LANGUAGE sql AS"                       \
+    " 'WITH gone AS (DELETE FROM pg_temp.old_rows RETURNING *)"                                    \
+    " INSERT INTO pg_temp.kept_rows TABLE gone; SELECT 1';"                                        \
+    " GRANT SELECT, DELETE ON pg_temp.old_rows TO %2$s;"                                           \
+    " GRANT INSERT ON pg_temp.kept_rows TO %2$s;"                                                  \
+    " GRANT EXECUTE ON FUNCTION sherd_migrate.move_rows TO %2$s;"                                  \
+    " CREATE MATERIALIZED VIEW sherd_migrate.mover"                                                \
+    " AS SELECT sherd_migrate.move_rows() WITH NO DATA;"                                           \
+    " ALTER MATERIALIZED VIEW sherd_migrate.mover OWNER TO %2$s;"                                  \
+    " REFRESH MATERIALIZED VIEW sherd_migrate.mover;"                                              \
+    " DROP MATERIALIZED VIEW sherd_migrate.mover; DROP FUNCTION sherd_migrate.move_rows;"          \
+    " DROP VIEW pg_temp.old_rows, pg_temp.kept_rows"
+
+/* Planning a DELETE can run the functions of indexes and statistics. So a superuser lets the owners empty
+ * such tables, unless the way back itself runs their code with the migration's rights. They come last,
+ * because their code could change the other tables. */
+static struct status *write_moves(struct migration *m, const char *tables, const char **out)
 {
-    const char *object;
-    if (server_major(&m->source) < 16) {
-        return NULL;
+    bool uses_owners = false;
+    if (server_major(&m->source) >= 16) {
+        TRY(sql_any(&m->source, &uses_owners,
+                    "SELECT FROM pg_subscription WHERE subname = '%s' AND NOT subrunasowner"
+                    " AND current_setting('is_superuser') = 'on' AND " IS_SUBSCRIPTION_HERE,
+                    m->name));
     }
-    TRY(sql_text(&m->source, &object,
-                 "SELECT pg_describe_object(classid, objid, 0) FROM pg_class r JOIN " PLANNED_CODE
-                 " ON id = r.oid WHERE id = ANY (%s::regclass[])"
-                 " AND current_setting('is_superuser') = 'on' AND NOT " HAS_SUPERUSER_OWNER
-                 " AND EXISTS (SELECT FROM pg_subscription WHERE subname = '%s'"
-                 " AND NOT subrunasowner AND " IS_SUBSCRIPTION_HERE ")",
-                 tables, m->name));
-    return object != NULL
-               ? status_new(INVALID, "%s could run its owner's code as a superuser", object)
-               : NULL;
+    return sql_text(
+        &m->source, out,
+        "WITH filled AS (SELECT t, n, relowner::regrole, %s AND NOT " HAS_SUPERUSER_OWNER
+        " AND r.oid IN (SELECT id FROM " PLANNED_CODE ") AS needs_owner"
+        " FROM unnest(%s::text[]) WITH ORDINALITY u (t, n) JOIN pg_class r ON r.oid = t::regclass)"
+        " SELECT concat_ws('; ',"
+        " string_agg('DROP TRIGGER IF EXISTS sherd_migrate_fence ON ' || t, '; '),"
+        " (SELECT " MOVE_TOGETHER " FROM filled WHERE NOT needs_owner),"
+        " string_agg(format(%s, t, relowner), '; ') FILTER (WHERE needs_owner)) FROM filled",
+        uses_owners ? "true" : "false", tables, sql_literal(m->a, MOVE_AS_OWNER));
 }
 
 /* The statements that disable, and that enable again, the triggers and rules that a DELETE from the tables
@@ -131,29 +162,20 @@ static struct status *check_planned_code(struct migration *m, const char *tables
     " c (id, kind, name, state) USING (id)"                                                        \
     " WHERE state NOT IN ('D', idle) AND NOT pg_has_role(relowner, current_user, 'MEMBER')"
 
-/* One statement deletes from all, because they may refer to each other. If the role may, it runs as a
- * replica, for which other foreign keys and triggers do not count. An interrupted command may have
- * fenced the tables. The lock keeps their owners from adding code meanwhile. */
+/* If the role may, it deletes as a replica, for which foreign keys and triggers do not count. An
+ * interrupted command may have fenced the tables. The lock keeps their owners from adding code meanwhile. */
 static struct status *move_rows_aside(struct migration *m, const char *tables)
 {
     const char *sql, *list;
     SCOPED_ROWS(switches);
     TRY(sql_text(&m->source, &list, "SELECT array_to_string(%s::text[], ', ONLY ')", tables));
-    TRY(sql_text(
-        &m->source, &sql,
-        "SELECT string_agg('DROP TRIGGER IF EXISTS sherd_migrate_fence ON ' || t, '; ')"
-        " || '; WITH ' || string_agg(format('gone_%%s AS (DELETE FROM ONLY %%s t"
-        " RETURNING %%L::text, ROW(t.*)::text)', n, t, t), ', ')"
-        " || ' INSERT INTO sherd_migrate.replaced_rows ' || string_agg('TABLE gone_' || n::text,"
-        " ' UNION ALL ') FROM unnest(%s::text[]) WITH ORDINALITY u (t, n)",
-        tables));
     TRY(sql_rows(&m->source, &switches,
                  "BEGIN; SET LOCAL lock_timeout = '%lds'; LOCK ONLY %s IN SHARE ROW EXCLUSIVE MODE;"
                  " SET LOCAL constraint_exclusion = off;"
                  " DO 'BEGIN SET LOCAL session_replication_role = replica;"
                  " EXCEPTION WHEN insufficient_privilege THEN NULL; END';" SWITCHES_OF_OTHERS_CODE,
                  m->timeout_s, list, tables, tables));
-    TRY(check_planned_code(m, tables));
+    TRY(write_moves(m, tables, &sql));
     if (rows_text(&switches, 0, 0) != NULL) { /* ALTER TABLE refuses a table with pending checks. */
         sql = arena_printf(m->a, "%s %s; SET CONSTRAINTS ALL IMMEDIATE; %s",
                            rows_text(&switches, 0, 0), sql, rows_text(&switches, 0, 1));
@@ -225,10 +247,8 @@ static struct status *subscribe(struct migration *m, const char *tables)
     }
     struct status *st = empty_on_source(m, tables);
     if (status_is(st, STATUS_INVALID)) {
-        st = status_hint(st, "If a foreign key, a trigger, an index or a statistics object is in "
-                             "the way, drop it on the source "
-                             "until this command has passed. For the first two, a superuser can "
-                             "instead run GRANT SET ON "
+        st = status_hint(st, "If a foreign key or a trigger is in the way, drop it on the source "
+                             "until this command has passed. Or let a superuser run GRANT SET ON "
                              "PARAMETER session_replication_role for the role.");
     }
     TRY(status_wrap(st, "could not empty the new tables"));

@@ -779,16 +779,20 @@ def superuser_runs_no_code_of_owners(shared, cluster):
             source = m.on_source(options="-c default_transaction_read_only=off")
             for db in source, m.in_cluster():
                 query(db, """SET LOCAL ROLE coder; CREATE TABLE late (a positive PRIMARY KEY CHECK (a > tell('late check')));
-                    CREATE INDEX coded ON late ((CASE WHEN a < 0 THEN tell('late index') END)); INSERT INTO late VALUES (1)""")
+                    CREATE INDEX coded ON late ((CASE WHEN a < 0 THEN tell('late index') END)); INSERT INTO late VALUES (1);
+                    CREATE TABLE "it's 100%" (a int PRIMARY KEY REFERENCES late DEFERRABLE INITIALLY DEFERRED);
+                    CREATE INDEX ON "it's 100%" ((CASE WHEN a < 0 THEN tell('other index') END)); INSERT INTO "it's 100%" VALUES (1);
+                    CREATE TABLE plain (a int PRIMARY KEY REFERENCES late); INSERT INTO plain VALUES (1)""")
+            query(source, "SET LOCAL ROLE coder; INSERT INTO late VALUES (2)")
             query(m.in_cluster(), "INSERT INTO t (a) VALUES (5); INSERT INTO parts VALUES (5)")
-            expect_text(m.run("verify", code=1), "index public.coded")
-            query(source, "DROP INDEX coded")
-            query(m.in_cluster(), "DROP INDEX coded")
+            expect_text(m.run("verify"), "tables are equal")
+            same([('public."it\'s 100%"', "(1)"), ("public.late", "(1)"), ("public.late", "(2)"), ("public.plain", "(1)")],
+                 sorted(query(source, "TABLE sherd_migrate.replaced_rows")))
             m.run("back")
             m.run("cutover")
             query(m.on_source(options="-c default_transaction_read_only=off"), """REVOKE SELECT ON part FROM coder;
                 ALTER TABLE t FORCE ROW LEVEL SECURITY; REVOKE EXECUTE ON FUNCTION md5(bytea) FROM PUBLIC""")
-            expect_text(m.run("verify"), "All 605 rows")
+            expect_text(m.run("verify"), "All 607 rows")
             m.run("reopen", "--force")
             same([(6, 6)], query(m.on_source(), "SELECT nextval('t_a_seq'), nextval('parts_a_seq')"))
             m.run("abort")
