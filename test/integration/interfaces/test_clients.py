@@ -8,6 +8,7 @@ import sys
 import psycopg2
 
 from cluster import Cluster, query
+from elections import repeat_after_election
 
 
 def run(args, timeout=120, env=None):
@@ -118,14 +119,14 @@ def hostile(c):
     conn.close()
 
 
-def main():
+def main(run_case):
     which = sys.argv[1:] or ["psycopg", "cli", "hostile", "pgbench", "sysbench"]
     with Cluster() as c:
         for name in which:
-            globals()[name](c)
+            run_case(globals()[name], c)
             print(f"{name}: ok")
     return 0
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    sys.exit(repeat_after_election(main))
