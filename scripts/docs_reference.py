@@ -25,7 +25,7 @@ STRING = r'"(?:[^"\\]|\\.)*"'
 # The name and the help text of a metric: in the call that registers it, or in a row of a table.
 METRIC = re.compile(rf'(?:metric_(?P<kind>counter|gauge|histogram)\w*\(|{{)\s*"(?P<name>sherd_\w+)",\s*'
                     rf'(?P<labels>(?:{STRING}|[^,"{{}};])+,)?\s*(?P<help>(?:{STRING}\s*)+)')
-LABEL = re.compile(r'(\w+)=\\"')
+LABEL = re.compile(r'(?<!%)(\w+)=\\"')
 SETTINGS = "SELECT name, vartype, boot_val, unit, min_val, max_val, enumvals, context, extra_desc FROM pg_settings"
 COLUMNS = """SELECT nspname, relname, attname, format_type(atttypid, atttypmod)
              FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace JOIN pg_attribute ON attrelid = c.oid
@@ -191,9 +191,16 @@ def keys_page() -> str:
     return text
 
 
+def inline_gauge_names(source: str) -> str:
+    """A gauge that is published and withdrawn may have its name in a constant."""
+    for constant, name in re.findall(r'char (\w+)\[\] = ("sherd_\w+");', source):
+        source = source.replace(f"metric_publish({constant},", f"metric_gauge({name},")
+    return source
+
+
 def metrics_page() -> str:
     metrics: dict[str, tuple[str, set[str], list[str]]] = {}
-    for source in sources("api", "base", "metadata", "replication", "router", "server", "shard"):
+    for source in map(inline_gauge_names, sources("api", "base", "metadata", "replication", "router", "server", "shard")):
         if "metric_" not in source:
             continue
         for match in METRIC.finditer(source):

@@ -11,6 +11,7 @@ import urllib.request
 from pathlib import Path
 
 from cluster import BIN, Cluster, query
+from server import await_that
 
 ROOT = Path(__file__).resolve().parents[3]
 
@@ -67,6 +68,11 @@ def expect_listed(page, names):
     assert set(names) <= listed, f"{page.name} lacks {sorted(set(names) - listed)}"
 
 
+def scrape(cluster):
+    with urllib.request.urlopen(f"http://127.0.0.1:{cluster.port + 3}/metrics") as response:
+        return response.read().decode()
+
+
 def reference():
     with tempfile.TemporaryDirectory() as folder, Cluster(nodes=1) as cluster:
         subprocess.run([sys.executable, "-B", ROOT / "scripts/docs_reference.py", BIN, folder], check=True)
@@ -78,8 +84,8 @@ def reference():
         views = query(db, "SELECT relname FROM pg_class WHERE relkind = 'v'")
         expect_listed(Path(folder, "views.md"), [name for name, in views])
 
-        with urllib.request.urlopen(f"http://127.0.0.1:{cluster.port + 3}/metrics") as response:
-            exposed = response.read().decode()
+        await_that(lambda: "sherd_archive_damaged" in scrape(cluster), "the archive's gauges are published")
+        exposed = scrape(cluster)
         served = re.findall(r"^# TYPE (\w+) (\w+)", exposed, re.M)
         expect_listed(Path(folder, "metrics.md"), [name for name, _ in served])
         metrics = Path(folder, "metrics.md").read_text()
