@@ -48,6 +48,8 @@ def run_cases(cases):
         except Exception as e:  # a case that fails must not keep the others from being run
             failed.append(name)
             print(f"FAILED  {name}: {type(e).__name__}: {e}", flush=True)
+            if statement := getattr(getattr(e, "cursor", None), "query", None):
+                print(f"STATEMENT:  {statement[:200]!r}", flush=True)
     print(f"{len(cases) - len(failed)} of {len(cases)} passed")
     return 1 if failed else 0
 
