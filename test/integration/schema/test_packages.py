@@ -211,14 +211,16 @@ def owners_beside_role_changes(w):
     query(other, f"{ends[2]} SUPERUSER")
     query(one, "COMMIT")
 
-    def repeat(sql):
-        conn = connect(w.ports[0])
+    def repeat(conn, sql):
         for n in range(20):
             query(conn, f"BEGIN; {sql.format(n)}")
             query(conn, "COMMIT")
+    changes = ["SET ROLE maker; CREATE SEQUENCE o{}", "SET ROLE maker; CREATE TEMP TABLE o () ON COMMIT DROP",
+               "ALTER ROLE maker CONNECTION LIMIT {}", "GRANT USAGE ON o_kept TO maker"]
+    # They stay open, because dropping a session's temporary schema conflicts with renaming its owner.
+    sessions = [connect(w.ports[0]) for _ in changes]
     with concurrent.futures.ThreadPoolExecutor() as pool:
-        list(pool.map(repeat, ["SET ROLE maker; CREATE SEQUENCE o{}", "SET ROLE maker; CREATE TEMP TABLE o () ON COMMIT DROP",
-                               "ALTER ROLE maker CONNECTION LIMIT {}", "GRANT USAGE ON o_kept TO maker"]))
+        list(pool.map(repeat, sessions, changes))
     query(one, f"{uses[0]}; {ends[1]}; CREATE SCHEMA AUTHORIZATION former")
     compare(w, [])
 
