@@ -766,6 +766,14 @@ OWNERS_CODE = """CREATE ROLE coder; GRANT CREATE ON SCHEMA public TO coder; SET 
     CREATE INDEX ON v ((CASE WHEN a < 0 THEN tell('index of a view') END))"""
 
 
+LATE_TABLES_WITH_CODE = """SET LOCAL ROLE coder;
+    CREATE TABLE ranged (a int PRIMARY KEY, b int GENERATED ALWAYS AS (CASE WHEN a < 0 THEN tell('late column') END) STORED)
+        PARTITION BY RANGE (a);
+    CREATE TABLE range PARTITION OF ranged DEFAULT; CREATE INDEX ON ranged ((CASE WHEN a < 0 THEN tell('late partition') END));
+    CREATE TABLE hidden (a int PRIMARY KEY); INSERT INTO ranged VALUES (1); INSERT INTO hidden VALUES (1);
+    ALTER TABLE hidden ENABLE ROW LEVEL SECURITY; CREATE POLICY nothing ON hidden USING (a < tell('late policy'))"""
+
+
 def superuser_runs_no_code_of_owners(shared, cluster):
     """Even a plain SELECT runs a table's code, because the planner evaluates immutable calls with constant arguments."""
     logged = ["logging_collector = on", "log_filename = 'all'"]
@@ -788,11 +796,21 @@ def superuser_runs_no_code_of_owners(shared, cluster):
             expect_text(m.run("verify"), "tables are equal")
             same([('public."it\'s 100%"', "(1)"), ("public.late", "(1)"), ("public.late", "(2)"), ("public.plain", "(1)")],
                  sorted(query(source, "TABLE sherd_migrate.replaced_rows")))
+            for db in source, m.in_cluster():
+                query(db, LATE_TABLES_WITH_CODE)
+            query(source, """SET LOCAL ROLE coder; INSERT INTO ranged VALUES (2);
+                CREATE STATISTICS ON (CASE WHEN a < 0 THEN tell('late statistics') END) FROM hidden""")
+            query(source, """TRUNCATE sherd_migrate.replaced_rows; CREATE FUNCTION no_views() RETURNS event_trigger LANGUAGE plpgsql
+                AS 'BEGIN RAISE ''no views''; END'; CREATE EVENT TRIGGER no_views ON ddl_command_start
+                WHEN TAG IN ('CREATE MATERIALIZED VIEW') EXECUTE FUNCTION no_views()""")
+            expect_text(m.run("verify"), "tables are equal")
+            same([("public.hidden", "(1)"), ("public.range", "(1,)"), ("public.range", "(2,)")],
+                 sorted(query(source, "DROP FUNCTION no_views CASCADE; TABLE sherd_migrate.replaced_rows")))
             m.run("back")
             m.run("cutover")
             query(m.on_source(options="-c default_transaction_read_only=off"), """REVOKE SELECT ON part FROM coder;
                 ALTER TABLE t FORCE ROW LEVEL SECURITY; REVOKE EXECUTE ON FUNCTION md5(bytea) FROM PUBLIC""")
-            expect_text(m.run("verify"), "All 607 rows")
+            expect_text(m.run("verify"), "All 609 rows")
             m.run("reopen", "--force")
             same([(6, 6)], query(m.on_source(), "SELECT nextval('t_a_seq'), nextval('parts_a_seq')"))
             m.run("abort")
