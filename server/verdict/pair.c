@@ -65,6 +65,12 @@ static void judge(struct diagnosis *l, const struct site_status *s, size_t archi
                       "the old primary has not heard of the promotion%s%s", colon, s->error);
     } else if (s->site->role == ROLE(PRIMARY) || s->site->role == ROLE(STANDBY)) {
         judge_lag(l, s);
+    } else if (change->is_replaced && change->promoted == 0) {
+        diagnosis_add(l, CONDITION_SITE_REPLACED,
+                      "the other site was promoted, and the two have no moment in common%s%s",
+                      colon, s->error)
+            ->remedy = arena_strdup(l->arena, "Dump what you need, erase this cluster, and create "
+                                              "the standby anew.");
     } else if (change->is_replaced) {
         diagnosis_add(
             l, CONDITION_SITE_REPLACED,

@@ -204,6 +204,12 @@ def late_standby(stack):
     await_that(lambda: "replaced" in {s.status().get("state") for s in (a, b)}, "a site has yielded", PATIENCE_S)
     same((writers(a), writers(b), b.lost()), (1, 0, []))
     expect_text(b.standby("rejoin", "--discard", code=1), "erase this cluster")
+    a.nodes.stop()
+    b.standby("promote", "--accept-loss")
+    a.start()
+    a.becomes(state="replaced")
+    expect_text(a.standby("lost", code=1), "Dump what you need")
+    expect_text(a.sherd("status", code=None).stdout, "no moment in common", "erase this cluster")
 
 
 def forgotten_demotion(stack):
