@@ -841,12 +841,16 @@ static struct status *start(struct cluster *c, struct node *n)
     return NULL;
 }
 
+/* Any node will do, because one that is drained or being removed accepts no session. */
 static struct status *check_answers(const struct cluster *c)
 {
-    int first = first_member(c, 0);
-    struct status *st = is_running(&c->nodes[first - 1])
-                            ? try_sql(c, first)
-                            : status_new(UNAVAILABLE, "none of its nodes is running");
+    struct status *st = status_new(UNAVAILABLE, "none of its nodes is running");
+    for (int i = 0; st != NULL && i < c->node_count; i++) {
+        if (is_running(&c->nodes[i])) {
+            status_free(st);
+            st = try_sql(c, i + 1);
+        }
+    }
     return st == NULL
                ? NULL
                : status_hint(status_wrap(st, "the cluster in \"%s\" does not answer", c->dir),

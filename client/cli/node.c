@@ -39,7 +39,7 @@ struct left { /* on the node */
     size_t uncopied; /* of them: no other node has got its vote yet */
     uint64_t bytes;  /* of those */
     int leads;
-    int hindered; /* other nodes that are down or low on space */
+    int hindered; /* other nodes that are down, drained or low on space */
     bool is_member, has_transactions, is_draining, is_gone;
     char obstacle[256]; /* to stopping it */
 };
@@ -85,7 +85,7 @@ static struct left what_is_left(const Sherd__V1__MetaStatusReply *r, uint64_t id
             (void)snprintf(l.obstacle, sizeof(l.obstacle), "%s", n->obstacle);
             l.is_gone = n->node->state == SHERD__V1__NODE_STATE__NODE_GONE;
         } else if (n->node != NULL && n->node->state != SHERD__V1__NODE_STATE__NODE_GONE) {
-            l.hindered += !n->alive || n->low_on_space;
+            l.hindered += !n->alive || n->draining || n->low_on_space;
         }
     }
     return l;
@@ -141,9 +141,9 @@ static void print_progress(const struct command *c, const struct left *first, co
     }
     printf(" left");
     print_copied(first, l, seconds);
-    printf("%s\n", l->hindered > 0
-                       ? "; it may wait for nodes that are down or low on space (sherd status)"
-                       : "");
+    puts(l->hindered > 0
+             ? "; it may wait for nodes that are drained, down or low on space (sherd status)"
+             : "");
     (void)fflush(stdout);
 }
 

@@ -97,6 +97,17 @@ def nodes_change_their_addresses():
         expect(rows == [([2, 3, 12, 13, 20, 21, 31, 32, 33],)], str(rows))
 
 
+def check_removal_beside_drain(c):
+    """A drained node takes no replicas, so on four nodes a removal must say what it waits for."""
+    asked = "-p", str(c.sql_port(2) + 1)
+    c.cli("node", "drain", "4", "--force", *asked)
+    with subprocess.Popen([f"{c.binaries}/sherd", "node", "remove", "1", "--force", *asked], stdout=subprocess.PIPE, text=True) as removal:
+        progress = removal.stdout.readline()
+        removal.kill()
+    expect_text(progress, "may wait for nodes that are drained")
+    c.cli("node", "keep", "4", *asked)
+
+
 def a_local_cluster_grows_and_shrinks():
     c = Cluster(4)
     c.nodes = 3  # The ports of a fourth node are reserved.
@@ -113,6 +124,7 @@ def a_local_cluster_grows_and_shrinks():
             status = c.cli("status", "-p", str(c.sql_port(2) + 1), "--json", check=False)
             return [node["state"] for node in json.loads(status.stdout)["nodes"]] if status.returncode == 0 else []
         await_that(lambda: states() == ["up"] * 4, "the cluster has heard of four nodes", PATIENCE_S)
+        check_removal_beside_drain(c)
         expect_text(local("remove", "1").stdout, "Node 1 is removed")
         expect(not os.path.exists(f"{c.dir}/node1"), "its folder is left")
         expect_text(local("start", "1", check=False).stderr, "node 1 has been removed")
