@@ -20,26 +20,11 @@ import time
 
 from systems import await_quiet, cpu_ticks, spread_text
 
-from cluster import free_port_range, query
-from server import Server, await_that, expect
+from cluster import query
+from server import await_that, expect
+from servers import Servers
 
 SCRIPT = "\\set id random(1, 10000)\nSELECT v FROM hot WHERE id = :id;\nUPDATE hot SET v = v + 1 WHERE id = :id;\n"
-
-
-class Nodes:
-    def __init__(self, stack, folder, count):
-        first = free_port_range(count)
-        ports = {n: first + 10 * (n - 1) for n in range(1, count + 1)}
-        initial = ", ".join(f"{{node: {n}, host: 127.0.0.1, grpc_port: {p + 1}, raft_port: {p + 2}}}" for n, p in ports.items())
-        values = {"cluster.initial": f"[{initial}]", "backup.directories": f"[{folder}]"}
-        self.servers = [stack.enter_context(Server(port=p, values={"node.id": n, **values})) for n, p in ports.items()]
-        for s in self.servers:
-            s.spawn()
-        await_that(lambda: all("sherdd: ready" in s.text() for s in self.servers), "the nodes start")
-        self.port, self.conn = first, self.servers[0].connect()
-
-    def pids(self):
-        return [s.process.pid for s in self.servers]
 
 
 def load(conn, a):
@@ -85,9 +70,9 @@ def run_job(conn, job, n, place):
 Span = collections.namedtuple("Span", "begin end ticks")
 
 
-def timed_job(nodes, job, n, place):
+def timed_job(nodes, conn, job, n, place):
     begin, before = time.time(), cpu_ticks(nodes.pids())
-    run_job(nodes.conn, job, n, place)
+    run_job(conn, job, n, place)
     return Span(begin, time.time(), cpu_ticks(nodes.pids()) - before)
 
 
@@ -123,14 +108,15 @@ def main():
     print(f"the disk takes {disk_rate():.0f} MB/s")
     with contextlib.ExitStack() as stack:
         folder = stack.enter_context(tempfile.TemporaryDirectory(prefix="sherd-bench-", dir=a.folder))
-        nodes, spans, numbers = Nodes(stack, folder, a.nodes), {}, itertools.count(1)
-        load(nodes.conn, a)
+        nodes = stack.enter_context(Servers(a.nodes, {"backup.directories": f"[{folder}]"}))
+        conn, spans, numbers = nodes.connect(), {}, itertools.count(1)
+        load(conn, a)
         place = f"'file://{folder}/backup'" + (f" WITH (rate_mb = {a.rate_mb})" if a.rate_mb else "")
         await_quiet([nodes], 15)
         with clients(nodes.port, folder, a.tps) as seen:
             time.sleep(0.5)
             for job in a.jobs:
-                spans[job] = [(timed_job(nodes, "quiet", 0, place), timed_job(nodes, job, next(numbers), place))
+                spans[job] = [(timed_job(nodes, conn, "quiet", 0, place), timed_job(nodes, conn, job, next(numbers), place))
                               for _ in range(a.rounds)]
         end = time.time()
         for job, rounds in spans.items():
@@ -142,7 +128,7 @@ def main():
             alone = []
             for _ in range(a.rounds):
                 await_quiet([nodes], 15)
-                alone.append(timed_job(nodes, job, next(numbers), place))
+                alone.append(timed_job(nodes, conn, job, next(numbers), place))
             print(f"{speed(job, alone, a)}, without clients", flush=True)
 
 

@@ -20,8 +20,9 @@ import sys
 import tempfile
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "integration"))
-from cluster import free_port_range, query  # noqa: E402
-from server import Server, await_that, expect  # noqa: E402
+from cluster import query  # noqa: E402
+from server import await_that, expect  # noqa: E402
+from servers import Servers  # noqa: E402
 
 ROWS, BRANCHES = 32, 150  # the defaults of scale_sim
 KEY = f"\\set k random(0, {ROWS - 1}) * :clients + :first + :client_id\n"
@@ -53,20 +54,13 @@ PRIOR = {"blocks_ns": 1500, "turn_ns": 1000, "wake_ns": 3000, "post_ns": 1000, "
          "client_ns": 6000, "get_ns": 1000, "put_ns": 1000, "log_ns": 6000}
 
 
-class Servers:
+class Rig:
     def __init__(self, stack, settings):
         self.settings, count = settings, settings["nodes"]
-        self.dir, first = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory(dir="/dev/shm"))), free_port_range(2)
-        founders = ", ".join(f"{{node: {n + 1}, host: 127.0.0.1, grpc_port: {first + 4 * n + 1}, raft_port: {first + 4 * n + 2}}}"
-                             for n in range(count))
-        self.nodes = [stack.enter_context(Server(str(self.dir / f"node{n + 1}"), first + 4 * n, {
-            "node.id": n + 1, "node.loops": settings["loops"], "cluster.initial": f"[{founders}]", "cluster.follow_after": "0s",
-            "raft.election_ms": 3000})) for n in range(count)]
-        for node in self.nodes:
-            node.spawn()
-        for node in self.nodes:
-            await_that(lambda: "sherdd: ready" in node.text() or not node.is_up(), "the node is ready", 120)
-            expect(node.is_up(), node.text())
+        self.dir = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory(dir="/dev/shm")))
+        values = {"node.loops": settings["loops"], "cluster.follow_after": "0s", "raft.election_ms": 3000}
+        servers = stack.enter_context(Servers(count, values, own=lambda n: {"storage.data_dir": f"{self.dir}/node{n}"}))
+        self.nodes = list(servers.values())
         self.conn = stack.enter_context(contextlib.closing(self.nodes[0].connect()))
 
     def make_tables(self, clients, has_tpcb):
@@ -114,7 +108,7 @@ def measure(_):
         trials = []
         for group in FITTED + PREDICTED:
             settings, client_counts, loads = group
-            servers = Servers(stack, settings)
+            servers = Rig(stack, settings)
             servers.make_tables(max(client_counts), "tpcb" in loads)
             for load in loads:
                 servers.drive(load, min(client_counts), "-t", "100")

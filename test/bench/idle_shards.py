@@ -12,7 +12,7 @@ import time
 from systems import cpu_ticks
 
 from cluster import Cluster, query
-from server import metric
+from server import await_that, metric
 
 NODES = (1, 2, 3)
 SHARDS_A_TABLE = 1000
@@ -23,11 +23,7 @@ def gauge(c, node, name):
 
 
 def await_gauge(c, name, least):
-    deadline = time.monotonic() + 900
-    while (lowest := min(gauge(c, node, name) for node in NODES)) < least:
-        if time.monotonic() > deadline:
-            raise SystemExit(f"{name} stays at {lowest}, below {least}")
-        time.sleep(1)
+    await_that(lambda: min(gauge(c, node, name) for node in NODES) >= least, f"{name} reaches {least}", 900, interval=1)
 
 
 def resident_mb(pid):

@@ -29,10 +29,10 @@ from systems import Sherd, await_quiet, in_turn, run, spread_text
 from table import Table
 
 from cluster import BIN, query
-from nodes.test_regions import RegionalNodes
-from nodes.test_rescue import Nodes
+from nodes.test_regions import locality
 from queries import test_switches
 from server import await_that, metric
+from servers import Servers
 from wire import Wire
 
 ROWS = 100_000
@@ -212,7 +212,7 @@ def forward_reads(rig: Rig, name: str) -> Iterator[Trial]:
 
     def measure(is_on: bool) -> Result:
         return rig.drive(rig.system.at(1), script, 1, sign, "read_leases" if is_on else f"read_leases,{name}")
-    await_that(lambda: measure(True).sign > 0, "the route is learned", 60)
+    await_that(lambda: measure(True).sign > 0, "the route is learned")
     yield Trial(f"a query of 3 dependent lookups without a lease, 1 client, {PLACES[1]}", f"`{sign}`", measure)
 
 
@@ -322,7 +322,7 @@ def sequence_prefetch(_: Rig, name: str) -> Iterator[Trial]:
     """Each sequence is used once in a round, and after a block that was not kept has run out."""
     sequences, sign = range(50), "sherd_raft_proposals_total"
     with contextlib.ExitStack() as stack:
-        nodes = RegionalNodes(stack, 3, {"cluster.follow_after": "0s"})
+        nodes = stack.enter_context(Servers(3, {"cluster.follow_after": "0s"}, own=locality))
         db = stack.enter_context(contextlib.closing(nodes.connect(3)))
         query(db, "; ".join(f"CREATE TABLE t_{is_on}_{i} (id serial PRIMARY KEY)" for is_on in (True, False) for i in sequences))
 
@@ -357,7 +357,7 @@ def follow_after(rig: Rig, _: str) -> Iterator[Trial]:
     with contextlib.ExitStack() as stack:
         systems = {is_on: start(stack, SMALL, SHERDD_CLUSTER_FOLLOW_AFTER=f"{is_on:d}s").at(1) for is_on in (True, False)}
         moving = systems[True]
-        await_that(lambda: rig.drive(moving, script, 1, disabled="read_leases") and moving.leader() == moving.node, "a move", 60)
+        await_that(lambda: rig.drive(moving, script, 1, disabled="read_leases") and moving.leader() == moving.node, "a move")
         yield Trial("point reads without a lease, 1 client, at a node that did not lead", "calls between nodes",
                     lambda is_on: rig.drive(systems[is_on], script, 1, "sherd_rpc_envelopes_total", "read_leases"), is_saved=True)
 
@@ -365,7 +365,7 @@ def follow_after(rig: Rig, _: str) -> Iterator[Trial]:
 @shortcut("raft.early_elections")
 def early_elections(_: Rig, name: str) -> Iterator[Trial]:
     with contextlib.ExitStack() as stack:
-        clusters = {is_on: Nodes(stack, 3, {name: is_on, "cluster.follow_after": "0s"}) for is_on in (True, False)}
+        clusters = {is_on: stack.enter_context(Servers(3, {name: is_on, "cluster.follow_after": "0s"})) for is_on in (True, False)}
 
         def measure(is_on: bool) -> Result:
             nodes = clusters[is_on]
@@ -388,7 +388,7 @@ def early_elections(_: Rig, name: str) -> Iterator[Trial]:
 def whole_files(_: Rig, name: str) -> Iterator[Trial]:
     sign = "sherd_store_written_bytes_total"
     with contextlib.ExitStack() as stack:
-        clusters = {is_on: Nodes(stack, 3, {name: is_on, "cluster.follow_after": "0s"}) for is_on in (True, False)}
+        clusters = {is_on: stack.enter_context(Servers(3, {name: is_on, "cluster.follow_after": "0s"})) for is_on in (True, False)}
         moves = {is_on: itertools.cycle(((3, 4), (4, 3))) for is_on in clusters}
         for nodes in clusters.values():
             nodes.says("shard balance off", 0)

@@ -5,7 +5,6 @@ import os
 import pathlib
 import subprocess
 import sys
-import time
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "integration"))
 from server import SHERDD, await_that  # noqa: E402
@@ -45,11 +44,9 @@ def serve(stack, command, log=None):
     stack.callback(stack.enter_context(subprocess.Popen(command, stdout=output, stderr=output, cwd="/")).terminate)
 
 
-def await_true(server, condition):
-    def holds():
-        time.sleep(0.2)  # Each look starts a process.
-        return subprocess.run(psql(server, "-c", "SELECT " + condition), capture_output=True, check=False).stdout == b"t\n"
-    await_that(holds, f"{condition} at {server}", 300)
+def await_sql(server, condition):
+    await_that(lambda: subprocess.run(psql(server, "-c", "SELECT " + condition), capture_output=True, check=False).stdout == b"t\n",
+               f"{condition} at {server}", 300, interval=0.2)
 
 
 def start_network(stack, rtt_ms):
@@ -73,7 +70,7 @@ def start_postgres(stack, folder):
             run(inside(zone, *AS_POSTGRES, f"{PG_BIN}/pg_basebackup", "-N", "-d", POSTGRES, "-D", data, "-R", "-c", "fast"))
         serve(stack, inside(zone, *AS_POSTGRES, f"{PG_BIN}/postgres", "-D", data, "-h", address(zone), "-p", 5432, "-k", "", "-B", "512MB",
                             "-N", 300, "--wal_keep_size=2GB", "--synchronous_standby_names=ANY 1 (*)"), f"{data}.log")
-        await_true(POSTGRES, f"count(*) = {zone - 1} FROM pg_stat_replication WHERE sync_state = 'quorum'")
+        await_sql(POSTGRES, f"count(*) = {zone - 1} FROM pg_stat_replication WHERE sync_state = 'quorum'")
 
 
 def start_sherd(stack, folder, loops, storage):
@@ -86,7 +83,7 @@ def start_sherd(stack, folder, loops, storage):
             "storage": {"data_dir": str(folder / f"node{zone}"), "cache_mb": 512, **storage}}))
         serve(stack, inside(zone, SHERDD, "--config", config), folder / f"node{zone}.log")
     for server in SHERD.values():
-        await_true(server, "true")
+        await_sql(server, "true")
 
 
 def lead_zones():

@@ -20,6 +20,7 @@ sys.path.insert(1, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 from net import Network, address  # noqa: E402
 from ports import free_port_range  # noqa: E402
 from slow_disk import SlowDisk, library  # noqa: E402
+from waiting import await_that  # noqa: E402
 
 BIN = os.path.abspath(os.environ.get("SHERD_BIN", "build/release/bin"))
 
@@ -252,12 +253,10 @@ class Cluster:
         """Seconds until all answer /health; raises when one does not."""
         begin = time.monotonic()
         for n in nodes or self.nodes:
-            while not n.is_ready():
-                if not n.is_up:
-                    raise RuntimeError(f"node {n.number} ended with {n.process.poll()}\n{n.last_words()}")
-                if time.monotonic() > begin + seconds:
-                    raise RuntimeError(f"node {n.number} is not ready after {seconds} s\n{n.last_words()}")
-                time.sleep(0.02)
+            await_that(lambda: n.is_ready() or not n.is_up, lambda: f"node {n.number} is ready\n{n.last_words()}",
+                       round(begin + seconds - time.monotonic(), 1))
+            if not n.is_up:
+                raise RuntimeError(f"node {n.number} ended with {n.process.poll()}\n{n.last_words()}")
         return time.monotonic() - begin
 
     def status(self):

@@ -24,6 +24,7 @@ import nemesis
 import rows
 import workloads
 from nodes import Cluster
+from waiting import Failed
 
 SKIPPED = 77
 
@@ -170,7 +171,7 @@ def run_row(row, args):
             cluster.wait_ready(60)
             time.sleep(quiet)
             await_progress(run, chosen, fault_end)
-        except RuntimeError as e:
+        except (Failed, RuntimeError) as e:
             verdict.fail(str(e))
         end = time.monotonic()
         run.stop.set()

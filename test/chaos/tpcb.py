@@ -25,6 +25,7 @@ import types
 
 import client
 from nodes import Cluster
+from waiting import await_that
 from workloads.base import Workload
 
 ACCOUNTS, TELLERS = 100000, 10  # of a branch
@@ -100,17 +101,6 @@ class TpcB(Workload):
         return wrong
 
 
-def wait_for(what, seconds, probe):
-    end = time.monotonic() + seconds
-    while True:
-        got = probe()
-        if got:
-            return got
-        if time.monotonic() > end:
-            raise RuntimeError(f"{what}: not within {seconds:.0f} s")
-        time.sleep(0.01)
-
-
 def leader_of(cluster, shard):
     """Number of the node that leads the shard (None: the metadata group); None while nobody can tell."""
     s = cluster.status()
@@ -123,7 +113,7 @@ def leader_of(cluster, shard):
 
 def kill_once(cluster, history, shard):
     """Gap of one kill, in seconds. The node is ready again when this returns."""
-    number = wait_for("a leader", GIVE_UP, lambda: leader_of(cluster, shard))
+    number = await_that(lambda: leader_of(cluster, shard), "a leader", GIVE_UP)
     node = cluster.node(number)
     node.kill()
     killed = time.monotonic()
@@ -131,7 +121,7 @@ def kill_once(cluster, history, shard):
     def first_since():
         return min((o["t1"] for o in history.ops[-1000:] if o["type"] == "ok" and o["t0"] > killed), default=None)
 
-    after = wait_for("a commit after the kill", GIVE_UP, first_since)
+    after = await_that(first_since, "a commit after the kill", GIVE_UP)
     before = max(o["t1"] for o in list(history.ops) if o["type"] == "ok" and o["t1"] <= killed)
     node.start()
     cluster.wait_ready(GIVE_UP, [node])
@@ -162,8 +152,8 @@ def main():
         begin = time.monotonic()
         for w in workers:
             w.start()
-        wait_for("every client at work", GIVE_UP, lambda: all(
-            sum(o["p"] == w.number and o["type"] == "ok" for o in ops[-10000:]) >= 20 for w in workers))
+        await_that(lambda: all(sum(o["p"] == w.number and o["type"] == "ok" for o in ops[-10000:]) >= 20 for w in workers),
+                   "every client at work", GIVE_UP)
         gaps = {"shard": [], "metadata": []}
         for k in range(args.kills):
             kind = "metadata" if k % 2 else "shard"

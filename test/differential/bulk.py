@@ -19,7 +19,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 from bulk_statements import INDEXES, SUMS, Maker  # noqa: E402
 from postgres import Postgres, report_difference  # noqa: E402
 from server import Failed, expect  # noqa: E402
-from nodes.test_rescue import Nodes  # noqa: E402
+from servers import Servers  # noqa: E402
 
 SMALL = {"storage.write_buffer_mb": 1, "storage.cache_mb": 1, "storage.gc_ttl": "1s", "cluster.merge_after": "2s"}
 CONFLICTS = ("40001", "40P01")
@@ -275,7 +275,7 @@ def run_round(seed, args, connect_pg, counts):
     with contextlib.ExitStack() as stack:
         folder = stack.enter_context(tempfile.TemporaryDirectory(prefix="sherd-test-"))
         values["backup.directories"] = f"[{folder}]"
-        r = stack.enter_context(contextlib.closing(Round(seed, args, Nodes(stack, args.nodes, values), connect_pg, counts)))
+        r = stack.enter_context(contextlib.closing(Round(seed, args, stack.enter_context(Servers(args.nodes, values)), connect_pg, counts)))
         try:
             r.run(folder)
         except Different as e:

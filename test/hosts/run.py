@@ -43,6 +43,9 @@ import psycopg2
 import manual
 from hosts import Hosts, run
 
+sys.path.insert(1, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "integration"))
+from waiting import Failed, await_that, expect  # noqa: E402
+
 ROOT = os.path.abspath(os.path.join(os.path.dirname(os.path.abspath(__file__)), "../.."))
 ANSIBLE = os.path.join(ROOT, "ansible")
 BIN = os.path.abspath(os.environ.get("SHERD_BIN", os.path.join(ROOT, "build/release/bin")))
@@ -59,24 +62,10 @@ def load_problems():
     return module.sherd_problems
 
 
-class Failed(Exception):
-    """What was seen is not what must be."""
-
-
-def expect(condition, text):
-    if not condition:
-        raise Failed(text)
-
-
-def await_that(condition, what, seconds):
-    """Asks again until it holds: for what nothing tells of. The seconds it took."""
+def seconds_until(condition, what, seconds):
     begin = time.monotonic()
-    while True:
-        value = condition()
-        if value:
-            return time.monotonic() - begin
-        expect(time.monotonic() - begin < seconds, f"not within {seconds} s: {what}")
-        time.sleep(0.1)
+    await_that(condition, what, seconds, interval=0.1)
+    return time.monotonic() - begin
 
 
 def connect(address, **more):
@@ -242,7 +231,7 @@ class Life:
                 last = self.problems(json.dumps(status), list(self.hosts.hosts), self.founders)
             return status is not None and not last
         try:
-            return await_that(is_whole, "the cluster is whole", seconds)
+            return seconds_until(is_whole, "the cluster is whole", seconds)
         except Failed as e:
             raise Failed(f"{e}: {last}") from None
 
@@ -268,8 +257,8 @@ class Life:
     def await_writes(self, numbers, seconds, rows=50):
         """Until the clients of each of these nodes have had some rows acknowledged."""
         before = {n: self.count([n]) for n in numbers}
-        return await_that(lambda: all(self.count([n]) >= before[n] + rows for n in numbers),
-                          f"{rows} rows through each of the nodes {numbers}", seconds)
+        return seconds_until(lambda: all(self.count([n]) >= before[n] + rows for n in numbers),
+                             f"{rows} rows through each of the nodes {numbers}", seconds)
 
     def longest_gap(self, begin, end):
         """The longest time in which no row was acknowledged to anybody."""
@@ -353,7 +342,7 @@ class Life:
         """SIGKILL of the server: systemd starts it again."""
         before = self.started(2)
         self.hosts[2].ssh("sudo systemctl kill -s KILL sherd")
-        seconds = await_that(lambda: self.started(2) != before and is_serving(self.address(2)), "node 2 serves again", 60)
+        seconds = seconds_until(lambda: self.started(2) != before and is_serving(self.address(2)), "node 2 serves again", 60)
         self.await_whole()
         self.await_writes([1, 2, 3], 60)
         return f"serves after {seconds:.1f} s"
@@ -444,7 +433,7 @@ class Life:
             return collections.Counter(r["node"] for s in status["shards"] for r in s["replicas"]) if status else {}
 
         # Nodes 1 and 4 stand in zone b: the others keep theirs, so that each shard has a replica in each zone.
-        seconds = await_that(lambda: held()[4] > 0 and abs(held()[1] - held()[4]) <= 1, "half of node 1's replicas", 180)
+        seconds = seconds_until(lambda: held()[4] > 0 and abs(held()[1] - held()[4]) <= 1, "half of node 1's replicas", 180)
         self.await_whole()
         for s in self.status()["shards"]:
             voters = {r["node"] for r in s["replicas"] if not r["learner"]}
@@ -468,7 +457,7 @@ class Life:
         gap = self.longest_gap(begin, time.monotonic())
         self.hosts[number].on()
         self.hosts[number].wait_up()
-        seconds = await_that(lambda: is_serving(self.address(number)), f"node {number} serves", 60)
+        seconds = seconds_until(lambda: is_serving(self.address(number)), f"node {number} serves", 60)
         self.away = None
         whole = self.await_whole()
         self.await_writes(list(self.hosts.hosts), 60)
@@ -483,7 +472,7 @@ class Life:
         self.hosts.cut(number)
         self.await_writes(others, 60)
         gap = self.longest_gap(begin, time.monotonic())
-        await_that(lambda: self.states().get(number) == "down", f"the others miss node {number}", 60)
+        await_that(lambda: self.states().get(number) == "down", f"the others miss node {number}")
         alone = self.count([number])
         self.await_writes(others, 60)
         expect(self.count([number]) == alone, "the node that is cut off acknowledges rows")
@@ -719,7 +708,6 @@ class Manual(Care):
 
     @contextlib.contextmanager
     def servers(self):
-        sys.path.insert(0, os.path.join(ROOT, "test/integration"))
         import issuers
         import s3_store
         import slapd
@@ -794,7 +782,7 @@ class Manual(Care):
             self.expect_rows(1, "kept")
         self.variables["sherd_storage_keys"] = keys
         self.playbook("deploy.yaml", *self.QUICK)
-        await_that(lambda: "left to rewrite" not in self.sherd("status"), "the key is rotated", 60)
+        await_that(lambda: "left to rewrite" not in self.sherd("status"), "the key is rotated")
 
     def change_password(self):
         self.variables.update(sherd_files=[], sherd_settings={"sql": {"access": [{"user": "sherd", "method": "scram"}]}})
@@ -949,7 +937,7 @@ class Scale(Life):
             self.read_until(process, "TASK [Create the tables")
             os.killpg(process.pid, signal.SIGKILL)
             self.hosts[1].ssh("sudo kill $(pgrep -P $(systemctl show 'sherd-scale-????????.service' -p MainPID --value))")
-            await_that(lambda: "sherd" not in self.traces()[0], "the host has cleaned up", 60)
+            await_that(lambda: "sherd" not in self.traces()[0], "the host has cleaned up")
 
     def steps(self):
         return [("four hosts boot", self.make_hosts), ("deploy on the fourth", self.deploy_production), ("refusals", self.refusals),

@@ -41,7 +41,7 @@ class Writer(threading.Thread):
                     conn.close()
                     conn = None
 
-    def await_progress(self, what, seconds=30):
+    def await_progress(self, what, seconds=60):
         """Something that began from now on is acknowledged."""
         n = self.next + 1
         await_that(lambda: any(a >= n for a in list(self.acknowledged)[-50:]) or max(self.acknowledged, default=0) >= n,

@@ -23,7 +23,7 @@ import expected  # noqa: E402
 import judge  # noqa: E402
 import spec as specs  # noqa: E402
 from runner import Stage  # noqa: E402
-from target import Dev, Nodes, Postgres, Raw, Stuck, Unnamed  # noqa: E402
+from target import Dev, Postgres, Raw, Sharded, Stuck, Unnamed  # noqa: E402
 from postgres import report_difference  # noqa: E402
 
 
@@ -176,7 +176,7 @@ class Suite:
                 self.pg = Postgres().__enter__()
                 open_targets.append(self.pg)
             for name in self.args.on:
-                self.targets.append({"dev": Dev, "raw": Raw, "unnamed": Unnamed, "cluster": Nodes}[name]().__enter__())
+                self.targets.append({"dev": Dev, "raw": Raw, "unnamed": Unnamed, "cluster": Sharded}[name]().__enter__())
                 open_targets.append(self.targets[-1])
             for spec in chosen:
                 self.run(spec)

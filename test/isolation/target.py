@@ -188,7 +188,7 @@ class Unnamed(Dev):
     names_level = False
 
 
-class Nodes(Sherd):
+class Sharded(Sherd):
     """Three nodes; sessions are spread over them, tables over shards."""
     name = "cluster"
     sharded = "WITH (sharding = 'hash', shards = 3)"

@@ -5,10 +5,10 @@ import pathlib
 import random
 import ssl
 import subprocess
-import time
 
 import client
 from nodes import BIN, Cluster
+from waiting import await_that
 
 PATIENCE_SECONDS = 240
 HISTORY_SECONDS = 60
@@ -24,10 +24,8 @@ def sherd(*args, node=None):
 
 
 def until_success(*args, node):
-    end = time.monotonic() + PATIENCE_SECONDS
-    while (done := sherd(*args, node=node)).returncode != 0:
-        assert time.monotonic() < end, f"sherd {' '.join(args)} on node {node.number}: {done.stdout}"
-        time.sleep(2)
+    await_that(lambda: sherd(*args, node=node).returncode == 0,
+               lambda: f"sherd {' '.join(args)} on node {node.number}: {sherd(*args, node=node).stdout}", PATIENCE_SECONDS, interval=2)
 
 
 class Deployment(Cluster):

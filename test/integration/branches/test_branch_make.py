@@ -239,7 +239,8 @@ def commits_do_not_grow(s):
     for tables in 2, 40:
         database(s, f"wide{tables}", many_tables(tables, 60))
     limit = min(commits(2) for _ in range(10)) + 2  # A large branch reserves object ids up to twice.
-    await_that(lambda: commits(40) <= limit, f"a branch of 40 tables takes at most {limit:.0f} commits")
+    counts = [commits(40) for _ in range(10)]
+    expect(min(counts) <= limit, f"a branch of 40 tables takes {counts} commits, and the limit is {limit:.0f}")
     return f"at most {limit:.0f} commits"
 
 

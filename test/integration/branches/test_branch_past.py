@@ -13,9 +13,10 @@ import tempfile
 import psycopg2
 
 from cluster import query
-from nodes.test_rescue import Nodes, rescue_metadata
+from nodes.test_rescue import rescue_metadata
 from nodes.test_space import LOADED, SETTINGS, SUMMARY, await_free, load, notices, table_bytes
 from server import await_that, expect, expect_text, run_cases
+from servers import Servers
 
 PATIENCE = 120
 SHARING = "MAX_COPY_BYTES 0"  # Otherwise such small tables are copied.
@@ -73,7 +74,7 @@ def resting_keys(server):
 
 
 def dropped_tables_come_back(stack):
-    server = Nodes(stack, 1)[1]
+    server = stack.enter_context(Servers(1))[1]
     conn = server.connect()
     make_parent(server, "shop")
     before = moment(conn)
@@ -95,7 +96,7 @@ def dropped_tables_come_back(stack):
 
 
 def a_dropped_database_comes_back(stack):
-    server = Nodes(stack, 1)[1]
+    server = stack.enter_context(Servers(1))[1]
     conn = server.connect()
     make_parent(server, "shop")
     query(conn, "SET sherd.check_placement = off; ALTER DATABASE shop SET sherd.leader_region = 'eu'")
@@ -134,7 +135,7 @@ def a_dropped_database_comes_back(stack):
 
 def lowered_maxvalue(stack):
     """Sessions that take turns make the leader log values ahead, which a copy must not count as used."""
-    server = Nodes(stack, 1)[1]
+    server = stack.enter_context(Servers(1))[1]
     conn = server.connect()
     query(conn, "CREATE DATABASE shop")
     users = [server.connect("shop") for _ in range(2)]
@@ -152,7 +153,7 @@ def lowered_maxvalue(stack):
 def before_a_restore(stack):
     """One change of the metadata fills an empty database and creates another."""
     folder = stack.enter_context(tempfile.TemporaryDirectory())
-    server, url = Nodes(stack, 1, {"backup.directories": f"[{folder}]"})[1], f"file://{folder}"
+    server, url = stack.enter_context(Servers(1, {"backup.directories": f"[{folder}]"}))[1], f"file://{folder}"
     run_in(server, "sherd", "CREATE DATABASE filled", "CREATE DATABASE created")
     run_in(server, "filled", "CREATE TABLE t AS SELECT 1", f"BACKUP DATABASE filled, created TO '{url}'")
     run_in(server, "sherd", "DROP DATABASE filled", "DROP DATABASE created", "CREATE DATABASE filled")
@@ -162,7 +163,7 @@ def before_a_restore(stack):
 
 
 def space_on_request(stack):
-    server = Nodes(stack, 1, SETTINGS)[1]
+    server = stack.enter_context(Servers(1, SETTINGS))[1]
     conn = server.connect()
     load(conn, "t")
     query(conn, "DROP TABLE t")
@@ -180,7 +181,7 @@ def space_on_request(stack):
 
 
 def pins_outlast_everything(stack):
-    server = Nodes(stack, 1, {"storage.gc_ttl": "1s"})[1]
+    server = stack.enter_context(Servers(1, {"storage.gc_ttl": "1s"}))[1]
     conn = server.connect()
     query(conn, "CREATE TABLE cut (id int PRIMARY KEY) WITH (sharding = 'hash', shards = 2); DROP TABLE cut")
     keys = resting_keys(server) + 2  # The buckets of `home` are shards.
@@ -212,7 +213,7 @@ def pins_outlast_everything(stack):
 
 
 def a_dropped_parent_frees_its_space(stack):
-    server = Nodes(stack, 1, {**SETTINGS, "storage.gc_ttl": "1s"})[1]
+    server = stack.enter_context(Servers(1, {**SETTINGS, "storage.gc_ttl": "1s"}))[1]
     conn = server.connect()
     query(conn, "CREATE DATABASE a")
     with contextlib.closing(server.connect("a")) as parent:
@@ -226,7 +227,7 @@ def a_dropped_parent_frees_its_space(stack):
 
 def a_pin_goes(stack):
     """Nobody writes to the parent after the pass that has kept the pinned rows."""
-    server = Nodes(stack, 1, {**SETTINGS, "storage.gc_ttl": "1s"})[1]
+    server = stack.enter_context(Servers(1, {**SETTINGS, "storage.gc_ttl": "1s"}))[1]
     conn = server.connect()
     query(conn, "CREATE DATABASE a")
     parent = server.connect("a")
@@ -241,7 +242,7 @@ def a_pin_goes(stack):
 
 
 def short_history(stack):
-    server = Nodes(stack, 1, SETTINGS)[1]
+    server = stack.enter_context(Servers(1, SETTINGS))[1]
     conn = server.connect()
     query(conn, "CREATE DATABASE a")
     parent = server.connect("a")
@@ -259,7 +260,7 @@ def short_history(stack):
 
 
 def the_past_is_bounded(stack):
-    server = Nodes(stack, 1)[1]
+    server = stack.enter_context(Servers(1))[1]
     conn = server.connect()
     query(conn, "CREATE DATABASE a")
     parent = server.connect("a")
@@ -276,7 +277,7 @@ def the_past_is_bounded(stack):
 
 
 def a_slot_keeps_only_its_past(stack):
-    server = Nodes(stack, 1)[1]
+    server = stack.enter_context(Servers(1))[1]
     run_in(server, "sherd", "CREATE SEQUENCE s; CREATE TABLE t (i int)", "SELECT pg_create_logical_replication_slot('x', 'test_decoding')",
            "INSERT INTO t VALUES (1)", "ALTER TABLE t RENAME i TO k")
     before = server.metric("sherd_meta_keys")
@@ -286,7 +287,7 @@ def a_slot_keeps_only_its_past(stack):
 
 
 def a_rescue_names_branches(stack):
-    c = Nodes(stack, 3)
+    c = stack.enter_context(Servers(3))
     run_in(c[1], "sherd", "CREATE DATABASE a")
     run_in(c[1], "a", "CREATE TABLE t AS SELECT 1 AS n")
     run_in(c[1], "sherd", "CREATE TABLE cut (id int PRIMARY KEY) WITH (sharding = 'hash', shards = 2)")
@@ -305,7 +306,7 @@ def a_rescue_names_branches(stack):
 
 def many_branches(stack):
     count, tables = int(os.environ.get("SHERD_BRANCHES", 2000)), int(os.environ.get("SHERD_TABLES", 200))
-    c = Nodes(stack, 1, {"storage.write_buffer_mb": 4})
+    c = stack.enter_context(Servers(1, {"storage.write_buffer_mb": 4}))
     server, conn = c[1], c.connect(1)
     query(conn, "CREATE DATABASE a")
     run_in(server, "a", *(f"CREATE TABLE t{i} (id serial PRIMARY KEY, v int UNIQUE, w int); CREATE INDEX ON t{i} (w);"

@@ -11,9 +11,10 @@ import psycopg2
 import stored
 from contents import FEATURES, ROLES, Database, expect_same, is_refusal, look, rows, tool
 from migration import SOURCE_SETTINGS, Migration
-from nodes.test_rescue import Nodes, rescue_metadata
+from nodes.test_rescue import rescue_metadata
 from postgres import Postgres
 from server import Server, await_that, expect
+from servers import Servers
 from site_commands import PATIENCE_S, Site
 
 
@@ -275,7 +276,7 @@ def verify_agrees(w, db):
 def restored_statistics(w, db):
     analyzed = "SELECT attname FROM pg_stats WHERE tablename = 'measured' ORDER BY 1"
     copy = restore_beside(w, db)
-    await_that(lambda: copy.sql(analyzed) == db.sql(analyzed), "the restored table has statistics", 60)
+    await_that(lambda: copy.sql(analyzed) == db.sql(analyzed), "the restored table has statistics")
 
 
 USES = [diff_script, schema_only, restore_tables, restore_over, verify_agrees, restored_statistics]
@@ -361,7 +362,7 @@ def drop_database(w, db):
 
 def rescue(w, db):
     """The survivor of three nodes has everything."""
-    nodes = Nodes(w, 3)
+    nodes = w.enter_context(Servers(3))
     seen = look(db := w.empty(db.features, Site(nodes[1])).run("create"))
     nodes.await_copies(1, 2, 3)
     nodes.await_equal()

@@ -8,12 +8,11 @@ import shutil
 import signal
 import subprocess
 import tempfile
-import time
 
 from google.protobuf import descriptor_pb2, descriptor_pool, message_factory
 
 from nodes.test_replica_check import Database as LevelDB
-from server import expect
+from server import await_that, expect
 from site_commands import PATIENCE_S
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
@@ -91,10 +90,7 @@ def keys(site):
 
 def await_none(find, what):
     """Background work writes and removes some keys."""
-    end = time.monotonic() + PATIENCE_S
-    while found := find():
-        expect(time.monotonic() < end, f"{what}: {sorted(found)}")
-        time.sleep(1)
+    await_that(lambda: not find(), lambda: f"{what}: {sorted(find())}", PATIENCE_S, interval=1)
 
 
 def expect_only(site, before):

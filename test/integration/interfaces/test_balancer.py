@@ -25,10 +25,10 @@ import psycopg2
 
 from cluster import query
 from interfaces.libraries import Pointer, Sherd, must, options, sdk
-from nodes.test_rescue import Nodes
 from nodes.test_signals import await_probe, probe
 from operations.test_security import connect, make_certs, read
 from server import Server, await_that, expect_text, run_cases
+from servers import Servers
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 PROXY = "127.0.0.9"
@@ -98,7 +98,7 @@ def await_lead(nodes):
 
 
 def cluster(stack, follow_after):
-    nodes = Nodes(stack, 3, {"cluster.follow_after": follow_after, "raft.election_ms": 3000, "node.loops": 1})
+    nodes = stack.enter_context(Servers(3, {"cluster.follow_after": follow_after, "raft.election_ms": 3000, "node.loops": 1}))
     for node in nodes.values():
         await_probe(node, "/ready", 200)
     return nodes

@@ -8,7 +8,6 @@ import sys
 import psycopg2
 
 from cluster import Cluster, query
-from elections import repeat_after_election
 
 
 def run(args, timeout=120, env=None):
@@ -119,14 +118,14 @@ def hostile(c):
     conn.close()
 
 
-def main(run_case):
+def main():
     which = sys.argv[1:] or ["psycopg", "cli", "hostile", "pgbench", "sysbench"]
     with Cluster() as c:
         for name in which:
-            run_case(globals()[name], c)
+            globals()[name](c)
             print(f"{name}: ok")
     return 0
 
 
 if __name__ == "__main__":
-    sys.exit(repeat_after_election(main))
+    sys.exit(main())

@@ -10,7 +10,6 @@ import struct
 import subprocess
 import sys
 import termios
-import time
 
 from cluster import BIN
 from server import Server, await_that, expect, expect_text, run_cases
@@ -210,10 +209,8 @@ def a_lost_block_can_be_ended(s):
             t.line("SELECT 'rows: ' || count(*) FROM orchard;", "rows: 2")
 
 
-def until(s, condition):
-    end = time.monotonic() + 60
-    while shell(s, "-Atc", f"SELECT {condition}") != "t\n":
-        expect(time.monotonic() < end, f"never true: {condition}")
+def await_sql(s, condition):
+    await_that(lambda: shell(s, "-Atc", f"SELECT {condition}") == "t\n", condition)
 
 
 def script(s, text, condition, *arguments):
@@ -221,7 +218,7 @@ def script(s, text, condition, *arguments):
     p = subprocess.Popen([SHERD, "sql", url(s, "grpc"), "-Aq", *arguments], text=True, stdin=subprocess.PIPE,
                          stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
     print(text, file=p.stdin, flush=True)
-    until(s, condition)
+    await_sql(s, condition)
     return p
 
 
@@ -269,8 +266,8 @@ def ctrl_c_between_statements_releases_locks(s):
     p.send_signal(signal.SIGINT)
     p.wait(timeout=30)
     ends(s, p, "", 130)
-    until(s, "pg_try_advisory_lock(6)")
-    until(s, "count(*) = 2 FROM (SELECT FROM orchard FOR UPDATE SKIP LOCKED) free")
+    await_sql(s, "pg_try_advisory_lock(6)")
+    await_sql(s, "count(*) = 2 FROM (SELECT FROM orchard FOR UPDATE SKIP LOCKED) free")
 
 
 def ctrl_c_commits_no_cut_input(s):
@@ -283,7 +280,7 @@ def ctrl_c_commits_no_cut_input(s):
         output = p.communicate(timeout=30)[0]
         rows = shell(s, "-Atc", "SELECT count(*) FROM cut")
         expect(p.returncode != 0 and rows == "0\n", f"{text}: exit code {p.returncode}, rows {rows}{output}")
-        until(s, f"NOT EXISTS (SELECT {MARKED})")
+        await_sql(s, f"NOT EXISTS (SELECT {MARKED})")
 
 
 def a_terminated_session_ends(s):
@@ -292,7 +289,7 @@ def a_terminated_session_ends(s):
     ends(s, p, "DELETE FROM orchard;", 2, "terminating connection")
     p = script(s, MARK, f"EXISTS (SELECT {MARKED})")
     shell(s, "-c", f"SELECT pg_terminate_backend(pid) {MARKED}")
-    until(s, f"NOT EXISTS (SELECT {MARKED})")
+    await_sql(s, f"NOT EXISTS (SELECT {MARKED})")
     ends(s, p, "DELETE FROM orchard;", 2, "was lost")
 
 
@@ -300,7 +297,7 @@ def terminated_after(s, text):
     p = script(s, f"{text}\n\\echo ran", "true")
     read_until(p, "ran")
     shell(s, "-c", f"SELECT pg_terminate_backend(pid) {MARKED}")
-    until(s, f"NOT EXISTS (SELECT {MARKED})")
+    await_sql(s, f"NOT EXISTS (SELECT {MARKED})")
     return p
 
 
@@ -320,8 +317,8 @@ def a_killed_shell_releases_its_locks(s):
                    f"EXISTS (SELECT {MARKED} AND {condition})")
         p.kill()
         ends(s, p, "", -signal.SIGKILL)
-        until(s, f"NOT EXISTS (SELECT {MARKED}) AND pg_try_advisory_lock(6)")
-        until(s, "count(*) = 2 FROM (SELECT FROM orchard FOR UPDATE SKIP LOCKED) free")
+        await_sql(s, f"NOT EXISTS (SELECT {MARKED}) AND pg_try_advisory_lock(6)")
+        await_sql(s, "count(*) = 2 FROM (SELECT FROM orchard FOR UPDATE SKIP LOCKED) free")
 
 
 def a_second_ctrl_c_ends_the_shell(s):
@@ -336,7 +333,7 @@ def a_second_ctrl_c_ends_the_shell(s):
     finally:
         s.process.send_signal(signal.SIGCONT)
     ends(s, p, "", 130, "the outcome of the statement is not known")
-    until(s, f"NOT EXISTS (SELECT {MARKED})")
+    await_sql(s, f"NOT EXISTS (SELECT {MARKED})")
 
 
 def a_read_error_is_not_the_end_of_a_script(s):

@@ -29,20 +29,11 @@ def held(c, nodes=(1, 2, 3)):
 
 
 def until_free(c, seconds, what, nodes=(1, 2, 3)):
-    begin = time.monotonic()
-    while any(held(c, nodes).values()):
-        if time.monotonic() - begin > seconds:
-            raise RuntimeError(f"{what}: after {seconds} s there are still {held(c, nodes)}")
-        time.sleep(0.05)
-    return time.monotonic() - begin
+    await_that(lambda: not any(held(c, nodes).values()), lambda: f"nothing is held {what}: {held(c, nodes)}", seconds)
 
 
 def until_held(c, nodes=(1, 2, 3)):
-    end = time.monotonic() + 10
-    while not all(held(c, nodes).values()):
-        if time.monotonic() > end:
-            raise RuntimeError(f"the gauges do not show the transaction: {held(c, nodes)}")
-        time.sleep(0.05)
+    await_that(lambda: all(held(c, nodes).values()), lambda: f"the gauges show the transaction: {held(c, nodes)}")
 
 
 def table(c):

@@ -14,9 +14,9 @@ from cluster import Cluster, query
 from limits.test_survival import sqlstate
 from migration import SOURCE_SETTINGS, source_with
 from nodes.test_disk_faults import Disk, why_no_disks
-from nodes.test_rescue import Nodes
 from postgres import Postgres
 from server import Server, await_that, expect, expect_text, run_cases
+from servers import Servers
 from subscriptions import Pair, Source
 
 
@@ -30,7 +30,7 @@ def progress_at_another_node():
             data.write(b"1000\t1\n1001\t1\n" * 50_000)
             data.flush()
             view = "SELECT relid::regclass::text, command, type, tuples_processed = tuples_excluded FROM pg_stat_progress_copy"
-            await_that(lambda: query(watcher, f"{view} WHERE bytes_processed > 600000 AND tuples_processed > 40000"), "the COPY", 60)
+            await_that(lambda: query(watcher, f"{view} WHERE bytes_processed > 600000 AND tuples_processed > 40000"), "the COPY")
             expect(query(watcher, view) == [("t", "COPY FROM", "PIPE", True)], query(watcher, view))
             other = psycopg2.connect(watcher.dsn, user="other")
             hidden = query(other, "SELECT pid, relid, command, tuples_processed FROM pg_stat_progress_copy")
@@ -42,7 +42,7 @@ def progress_at_another_node():
         query(watcher, "SELECT pg_advisory_lock(1)")
         held = "CASE id WHEN 40000 THEN pg_advisory_xact_lock(1)::text END"
         change = pool.submit(query, worker, f"ALTER TABLE t ALTER v TYPE text USING {held}")
-        await_that(lambda: query(watcher, "SELECT 1 FROM pg_locks WHERE locktype = 'advisory' AND NOT granted"), "half of the rows", 60)
+        await_that(lambda: query(watcher, "SELECT 1 FROM pg_locks WHERE locktype = 'advisory' AND NOT granted"), "half of the rows")
         # Half of the rows are read, and up to half are written.
         job = query(watcher, "SELECT percent BETWEEN 24 AND 50, rows BETWEEN 38000 AND 40000, time_left > '0'"
                              " FROM sherd_jobs WHERE kind = 'schema' AND state = 'pending'")
@@ -54,7 +54,7 @@ def progress_at_another_node():
 
         query(watcher, "SELECT pg_advisory_lock(1)")
         change = pool.submit(query, worker, f"ALTER TABLE t ADD CHECK ({held} <> 'x')")
-        await_that(lambda: query(watcher, "SELECT 1 FROM pg_locks WHERE locktype = 'advisory' AND NOT granted"), "half of the rows", 60)
+        await_that(lambda: query(watcher, "SELECT 1 FROM pg_locks WHERE locktype = 'advisory' AND NOT granted"), "half of the rows")
         shown = query(watcher, "SELECT step, percent BETWEEN 45 AND 90, time_left > '0' FROM sherd_progress")
         expect(shown == [("VALIDATE", True, True)], query(watcher, "TABLE sherd_progress"))
         expect(query(watcher, "SELECT 1 FROM sherd_jobs WHERE kind = 'schema' AND percent >= 45"), query(watcher, "TABLE sherd_jobs"))
@@ -66,7 +66,7 @@ def progress_at_another_node():
         query(worker, f"GRANT SELECT ON t TO other; ALTER TABLE t ENABLE ROW LEVEL SECURITY;"
                       f"CREATE POLICY p ON t USING (({held}) IS DISTINCT FROM 'x')")
         copy = pool.submit(other.cursor().copy_expert, "COPY t TO STDOUT", io.StringIO())
-        await_that(lambda: query(watcher, "SELECT 1 FROM pg_locks WHERE locktype = 'advisory' AND NOT granted"), "half of the rows", 60)
+        await_that(lambda: query(watcher, "SELECT 1 FROM pg_locks WHERE locktype = 'advisory' AND NOT granted"), "half of the rows")
         shown = query(watcher, "SELECT step, percent BETWEEN 40 AND 55, time_left > '0' FROM sherd_progress")
         query(watcher, "SELECT pg_advisory_unlock(1)")
         expect(shown == [("COPY TO", True, True)], shown)
@@ -136,7 +136,7 @@ def progress_through_partitions():
 
         query(watcher, "SELECT pg_advisory_lock(1)")
         change = pool.submit(query, worker, "ALTER TABLE p ADD CHECK (CASE id WHEN 120000 THEN pg_advisory_xact_lock(1)::text END <> 'x')")
-        await_that(lambda: query(watcher, "SELECT 1 FROM pg_locks WHERE locktype = 'advisory' AND NOT granted"), "a row of b", 60)
+        await_that(lambda: query(watcher, "SELECT 1 FROM pg_locks WHERE locktype = 'advisory' AND NOT granted"), "a row of b")
         shown = query(watcher, "SELECT p.partitions_done, p.percent BETWEEN 45 AND 75, p.rows_total BETWEEN 180000 AND 220000,"
                                " j.percent = p.percent, 'public.b' = ANY (j.tables), p.bytes, j.bytes"
                                " FROM sherd_progress p, sherd_jobs j WHERE kind = 'schema' AND state = 'pending'")
@@ -163,7 +163,7 @@ def warnings_of_widening(conn, other, table, after=0):
     with ThreadPoolExecutor() as pool:
         change = pool.submit(sqlstate, conn, f"ALTER TABLE {table} ALTER v TYPE text USING {wide}")
         waits = "SELECT 1 FROM pg_locks WHERE locktype = 'advisory' AND NOT granted"
-        await_that(lambda: change.done() or query(other, waits), "the first rows", 60)
+        await_that(lambda: change.done() or query(other, waits), "the first rows")
         conn.cancel()
         expect(change.result(60) == "57014", f"it has ended with {change.result()}")
     query(other, "SELECT pg_advisory_unlock(1)")
@@ -219,7 +219,7 @@ def a_restore_cannot_fit():
         restore = pool.submit(sqlstate, conn, f"RESTORE TABLE wide AS again FROM 'file://{s.dir}/backup' WITH (rate_mb = 1)")
         other = s.connect()
         cancel = "SELECT sherd_cancel_job(job_id) FROM sherd_jobs WHERE kind = 'restore' AND bytes > 0"
-        await_that(lambda: restore.done() or query(other, cancel), "the job's first rows", 60)
+        await_that(lambda: restore.done() or query(other, cancel), "the job's first rows")
         restore.result(60)
         expect_text("".join(conn.notices), "the restore may not fit on the disks", "It needs about 2", "sherd_cancel_job(")
     return None
@@ -309,7 +309,7 @@ def unequal_disks():
     if why_no_disks() is not None:
         return f"left out: {why_no_disks()}"
     with contextlib.ExitStack() as stack:
-        nodes = Nodes(stack, 1)
+        nodes = stack.enter_context(Servers(1))
         for n in 2, 3, 4:
             s = nodes.add(n, {"cluster.initial": None, "cluster.join": f"127.0.0.1:{nodes.port + 1}"})
             stack.callback(Disk(s.data, size_mb=256).destroy)
@@ -333,10 +333,10 @@ def a_dead_load_frees_its_space():
         conn = s.start().connect()
         query(conn, "BEGIN; CREATE TABLE t (v text)")
         conn.cursor().copy_expert("COPY t FROM STDIN", io.StringIO("".join(f"{os.urandom(10000).hex()}\n" for _ in range(2000))))
-        await_that(lambda: stored_mb(s) > 30, "the rows are stored", 60)
+        await_that(lambda: stored_mb(s) > 30, "the rows are stored")
         s.stop(signal.SIGKILL)
         s.start()
-        await_that(lambda: stored_mb(s) < 15, "the space is free", 60)
+        await_that(lambda: stored_mb(s) < 15, "the space is free")
     return None
 
 
@@ -355,7 +355,7 @@ def rows_are_sorted_for_their_key():
         s.wait_end()
         del s.environment["SHERD_CRASH_AT"]
         conn = s.start().connect()
-        await_that(lambda: query(conn, "SELECT 1 FROM pg_constraint WHERE conname = 't_pkey'"), "the job is taken over", 60)
+        await_that(lambda: query(conn, "SELECT 1 FROM pg_constraint WHERE conname = 't_pkey'"), "the job is taken over")
         expect(query(conn, "SELECT count(*), sum(g) FROM t") == [(19999, 20000 * 20001 // 2 - 77)], "rows are missing")
 
 
@@ -375,15 +375,8 @@ def moved_rows_are_not_damaged():
 
 def a_load_makes_its_shards():
     """No split by size can happen before the commit. Followers make a batch outlast its request."""
-    values = {"storage.shard_max_mb": 4, "node.loops": 2}
-    with contextlib.ExitStack() as stack:
-        nodes = [stack.enter_context(Server(values={**values, "node.id": n})) for n in (1, 2, 3)]
-        members = ", ".join(f"{{node: {n + 1}, host: 127.0.0.1, grpc_port: {s.ports['grpc']}, raft_port: {s.ports['raft']}}}"
-                            for n, s in enumerate(nodes))
-        for s in nodes:
-            s.values["cluster.initial"] = f"[{members}]"
-        with ThreadPoolExecutor() as pool:
-            list(pool.map(Server.start, nodes))
+    with Servers(3, {"storage.shard_max_mb": 4, "node.loops": 2}) as servers:
+        nodes = list(servers.values())
         conn, other = nodes[0].connect(), nodes[1].connect()
         query(conn, "CREATE TABLE t (id int PRIMARY KEY, v text); CREATE TABLE behind AS SELECT 1")
         shards = "SELECT count(*) FROM sherd_table_shards WHERE tablename = 't'"

@@ -15,7 +15,6 @@ import pathlib
 import re
 import signal
 import sys
-import time
 import urllib.request
 from concurrent.futures import ThreadPoolExecutor
 
@@ -149,13 +148,12 @@ SLACK = {"allocated memory": 16 * MB if IS_LONG else 6 * MB, "resident memory": 
 
 def await_sizes(server, excess):
     """Fences are deleted with the next garbage collection, which may be 30 seconds away. Returns the sizes that have no excess."""
-    end = time.monotonic() + 120
-    while over := excess(sizes := server.sizes()):
-        expect(time.monotonic() < end, f"too large: {over}")
-        if "fences" in over:  # Garbage collection follows the timestamps, of which an idle server takes none.
+    def small_sizes():
+        over = excess(sizes := server.sizes())
+        if over and "fences" in over:  # Garbage collection follows the timestamps, of which an idle server takes none.
             server.run("BEGIN; SELECT count FROM visits; COMMIT")
-        time.sleep(0.5)
-    return sizes
+        return not over and sizes
+    return await_that(small_sizes, lambda: f"these shrink: {excess(server.sizes())}", 120, interval=0.5)
 
 
 def nothing_grows():

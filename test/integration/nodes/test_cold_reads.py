@@ -11,8 +11,9 @@ import sys
 
 import psycopg2
 
-from cluster import free_port_range, query
+from cluster import query
 from server import Server, await_that, expect, run_cases
+from servers import Servers
 from slow_disk import SlowDisk
 
 ROWS = 12000
@@ -43,8 +44,8 @@ STATEMENTS = {
 
 
 class Node:
-    def __init__(self, stack, environment, **arguments):
-        self.server = stack.enter_context(Server(**arguments))
+    def __init__(self, stack, environment, server):
+        self.server = server
         self.disk = stack.enter_context(SlowDisk(self.server.data, cache_mb=64))
         self.server.environment.update(self.disk.environment, **environment)
 
@@ -148,15 +149,9 @@ def a_cached_row_is_read_while_others_wait(on, _):
 
 
 def elections_during_cold_reads(environment):
-    with contextlib.ExitStack() as stack:
-        first = free_port_range(3)
-        initial = ", ".join(f"{{node: {n + 1}, host: 127.0.0.1, grpc_port: {first + 10 * n + 1}, raft_port: {first + 10 * n + 2}}}"
-                            for n in range(3))
-        nodes = [Node(stack, environment, port=first + 10 * n, values={**SMALL, "node.id": n + 1, "cluster.initial": f"[{initial}]"})
-                 for n in range(3)]
-        for node in nodes:
-            node.server.spawn()
-        await_that(lambda: all("sherdd: ready" in node.server.text() for node in nodes), "the nodes start", 60)
+    with Servers(3, {**SMALL, "raft.election_ms": 500}, start=False) as servers:
+        nodes = [Node(servers.stack, environment, server) for server in servers.values()]
+        servers.start(*servers)
         nodes[0].ask(SCHEMA)
         for node in nodes:
             node.evict()
@@ -176,7 +171,7 @@ def only_the_control_has_elections(*_):
 
 def main():
     with contextlib.ExitStack() as stack:
-        nodes = [Node(stack, environment, values=SMALL) for environment in ({}, SWITCHED_OFF)]
+        nodes = [Node(stack, environment, stack.enter_context(Server(values=SMALL))) for environment in ({}, SWITCHED_OFF)]
         for node in nodes:
             node.server.start()
             node.ask(SCHEMA)

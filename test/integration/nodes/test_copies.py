@@ -9,8 +9,8 @@ import signal
 import sys
 
 from cluster import query
-from nodes.test_rescue import Nodes
 from server import await_that, expect, expect_text, run_cases
+from servers import Servers
 
 PATIENCE_S = 120
 RUNNING, STALE = "node 3 is already running", "data directory is stale"
@@ -162,7 +162,7 @@ def all_moved(c):
 
 def run(case):
     with contextlib.ExitStack() as stack:
-        c = Nodes(stack, 1 if case is only_node else 3)
+        c = stack.enter_context(Servers(1 if case is only_node else 3))
         query(c.connect(1), "CREATE TABLE t (id int PRIMARY KEY)")
         c.await_equal()
         case(c)

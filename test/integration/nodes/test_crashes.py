@@ -14,9 +14,9 @@ import psycopg2.extras
 
 from cluster import query
 from limits.test_survival import is_sanitized, plant
-from nodes.test_rescue import Nodes
 from operations.test_security import make_certs, sherd
 from server import Server, await_that, expect, expect_text, run_cases
+from servers import Servers
 from wire import Wire
 
 PATIENCE_S = 120
@@ -24,7 +24,7 @@ REVERSE = "sql.function=crash:3062"
 SECRET = "s3cret"
 
 
-class Planted(Nodes):
+class Planted(Servers):
     """Nodes with failpoints. Each case has a database of its own, and so its own blocks."""
     database = "sherd"
 
@@ -533,7 +533,7 @@ def certificates(plain):
     certs = make_certs(f"{plain[1].dir}/certs")
     sherd("cert", "create-node", 2, "127.0.0.1", "--dir", certs)
     with contextlib.ExitStack() as stack:
-        c = Planted(stack, 2, {"tls.dir": certs, "sql.access": "[{network: 127.0.0.1/32, method: trust}]"})
+        c = stack.enter_context(Planted(2, {"tls.dir": certs, "sql.access": "[{network: 127.0.0.1/32, method: trust}]"}))
         sql = "SELECT 'this statement crashes'"
         other = c.connect(1)
         c.plant(f"session.text=crash:{len(sql)}")
@@ -549,7 +549,7 @@ def main():
              vector_training, definitions, restored_column, savepoint, login_setting, certificates]
     chosen = [x for x in every if x.__name__ in sys.argv] or (every if "--long" in sys.argv else short)
     with contextlib.ExitStack() as stack:
-        c = Planted(stack, 3)
+        c = stack.enter_context(Planted(3))
         if parallel_function in chosen and is_sanitized(c[1]):
             print("skipped parallel_function: a sanitizer cannot follow the jump from a signal handler back to a fiber's stack")
             chosen.remove(parallel_function)

@@ -25,8 +25,6 @@ import unittest.mock
 import grpc
 import psycopg2
 
-from nodes.test_rescue import Nodes  # before the folder below, which has a module "nodes"
-
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "chaos"))
 from disk import Disk  # noqa: E402
 
@@ -34,6 +32,7 @@ from cluster import Cluster, query  # noqa: E402
 from migration import SOURCE_SETTINGS, Migration  # noqa: E402
 from postgres import Postgres  # noqa: E402
 from server import Server, await_that, expect, expect_text, metric, run_cases  # noqa: E402
+from servers import Servers  # noqa: E402
 from writer import Writer, check_rows, make_table  # noqa: E402
 
 DISK_MB = 320
@@ -76,7 +75,7 @@ def lead(c, node):
             with contextlib.suppress(grpc.RpcError):
                 channel.unary_unary("/sherd.v1.Admin/TransferLeader", bytes, bytes)(body, timeout=10)
         return False
-    await_that(is_leader, f"node {node} leads shard 2", 30)
+    await_that(is_leader, f"node {node} leads shard 2")
 
 
 def http(c, node):
@@ -133,14 +132,14 @@ def full_one():
 def full_and_others():
     """What one low node of three leaves possible, and what it makes unsafe. A low router costs no history."""
     with contextlib.ExitStack() as stack:
-        nodes = Nodes(stack, 3)
+        nodes = stack.enter_context(Servers(3))
         conn, past = nodes.connect(1), nodes.connect(1)
         query(conn, "CREATE TABLE t AS SELECT 0 AS n")
         as_of = f"SET sherd.as_of = '{query(conn, 'SELECT sherd_snapshot()')[0][0]}'; SELECT n FROM t"
         query(conn, "UPDATE t SET n = 1")
 
         def await_low(count):
-            await_that(lambda: f"low on space {count}" in nodes.sherd("status --check")[1], "it is known", 60)
+            await_that(lambda: f"low on space {count}" in nodes.sherd("status --check")[1], "it is known")
         reserve = {"storage.reserve_mb": 1024}
         nodes.add(4, {"cluster.initial": None, "cluster.join": f"127.0.0.1:{nodes.port + 1}", "node.roles": "[router]", **reserve})
         stack.callback(Disk(nodes[4].data, size_mb=128).destroy)
@@ -158,7 +157,7 @@ def full_and_others():
         nodes[3].values.update(reserve)
         nodes[3].start(120)
         await_low(2)
-        await_that(lambda: query(conn, "SELECT leader_node FROM sherd_shards WHERE shard_id = 2")[0][0] in (1, 2), "another leads", 60)
+        await_that(lambda: query(conn, "SELECT leader_node FROM sherd_shards WHERE shard_id = 2")[0][0] in (1, 2), "another leads")
         query(conn, f"CREATE VIEW v AS SELECT '{'-' * 40000}'")
         expect(query(nodes.connect(3), as_of) == [(0,)], "a historical read")
         expect(nodes[3].metric("sherd_shard_follower_reads_total") == 0, "it has waited for a replica that takes no changes")
@@ -187,7 +186,7 @@ def full_by_load():
             expect(e.pgcode == "53100", f"{e.pgcode}: {e}")
         expect(query(c.connect(node), "SELECT count(*) FROM large") == [(0,)], "rows are left")
         du = ["du", "-sm", os.path.join(c.dir, f"node{node}", "data", "state")]
-        await_that(lambda: int(subprocess.run(du, capture_output=True).stdout.split()[0]) <= 2, "the rows' space comes back", 60)
+        await_that(lambda: int(subprocess.run(du, capture_output=True).stdout.split()[0]) <= 2, "the rows' space comes back")
 
 
 def full_all():
@@ -236,7 +235,7 @@ def full_follower_drops():
             if not is_low(c, 3):
                 fill(c, 3, -8)
             return state_mb(c, 3) <= 2
-        await_that(has_given_rows_up, "the rows' space comes back", 60)
+        await_that(has_given_rows_up, "the rows' space comes back")
 
 
 def full_follower_needs_snapshot():
@@ -253,7 +252,7 @@ def full_follower_needs_snapshot():
         def is_refused():
             c.disks[3].fill(0)
             return any("no room for a snapshot" in p.read_text() for p in pathlib.Path(c.dir, "node3", "log").iterdir())
-        await_that(is_refused, "node 3 refuses the snapshot", 30)
+        await_that(is_refused, "node 3 refuses the snapshot")
         query(conn, "DELETE FROM large WHERE id % 2 = 0")
         await_that(lambda: query(conn, "VACUUM") or conn.notices, "VACUUM gives up history")
         await_that(lambda: state_mb(c, 1) < 10, "the deleted rows' space comes back")
@@ -270,7 +269,7 @@ def full_to_the_last_byte():
         await_that(lambda: metric(http(c, 3), "sherd_disk_ballast_bytes") > 0, "the server has a ballast")
         await_that(lambda: c.disks[3].fill(0) or is_low(c, 3), "the server sees it")
         rows = len(w.acknowledged)
-        await_that(lambda: len(w.acknowledged) > rows + 500, "the others take more rows than its ballast would hold", 60)
+        await_that(lambda: len(w.acknowledged) > rows + 500, "the others take more rows than its ballast would hold")
         expect(not has_ended(pid), "the server on the full disk has ended")
         os.kill(pid, signal.SIGKILL)
         await_that(lambda: has_ended(pid), "the server is killed")
@@ -498,7 +497,7 @@ def failing_leader():
         pid = c.pid(leader)
         cut = time.monotonic()
         c.disks[leader].power_cut()
-        await_that(lambda: not os.path.exists(f"/proc/{pid}"), "the server with the failing disk ends", 60)
+        await_that(lambda: not os.path.exists(f"/proc/{pid}"), "the server with the failing disk ends")
         ended = time.monotonic() - cut
         with open(os.path.join(c.dir, f"node{leader}", "output"), errors="replace") as f:
             text = f.read()
@@ -614,7 +613,7 @@ class Rot:
         c.start(3)
         lead(c, 3)  # it has applied the load again, without the state's log
         conn = c.connect_retry(1)
-        await_that(lambda: self.is_logged(conn), "the state's log is back", 60)
+        await_that(lambda: self.is_logged(conn), "the state's log is back")
         query(conn, "INSERT INTO kept SELECT g, repeat('y', 500) FROM generate_series(20000, 20999) g")
         conn.close()
         self.rows = 21000

@@ -24,7 +24,7 @@ import psycopg2
 
 from cluster import query
 from server import await_that, expect, expect_text, run_cases
-from nodes.test_rescue import Nodes
+from servers import Servers
 
 sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "chaos"))
 from disk import Disk, sh  # noqa: E402
@@ -35,7 +35,7 @@ REFUSALS = 40  # in a row: the node has had the time to free what it can
 SKIPPED = 77
 
 
-class SmallNodes(Nodes):
+class SmallNodes(Servers):
     def __init__(self, stack, rng, count):
         self.rng, self.disks = rng, {}
         self.common_mb = rng.randrange(56, 96)
@@ -45,7 +45,8 @@ class SmallNodes(Nodes):
         self.keys.chmod(0o600)
         if rng.random() < 0.25:
             values["storage.key_file"] = str(self.keys)
-        super().__init__(stack, count, values)
+        super().__init__(count, values)
+        stack.enter_context(self)
 
     def add(self, n, values):
         server = super().add(n, values)

@@ -3,16 +3,14 @@
 while the server they joined through is down; a cluster of another name, a number in use and a server that cannot form
 a cluster are refused. Replicas move to the new one, and are made anew on it."""
 import collections
-import contextlib
 import glob
-import os
 import re
 import signal
 import sys
 
-from cluster import Cluster, free_port_range, query
+from cluster import Cluster, query
 from server import Server, await_that, expect, run_cases
-from nodes.test_rescue import PATIENT
+from servers import Servers
 
 CLUSTER = None
 
@@ -25,8 +23,6 @@ def joining(number, roles, cluster=None):
     s = Server(values={"cluster.name": name, "node.id": number, "node.roles": f"[{', '.join(roles)}]",
                        "cluster.join": f"127.0.0.1:{cluster.sql_port(1) + 1}"})
     del s.values["cluster.initial"]
-    if "SHERD_ELECTION_MS" in os.environ:  # as the founders have it (test/lib/patient_sherdd.sh)
-        s.values.update({"raft.heartbeat_ms": 250, "raft.election_ms": os.environ["SHERD_ELECTION_MS"]})
     return s
 
 
@@ -113,20 +109,11 @@ def its_part_of_the_replicas():
 
 def a_dead_node_is_replaced():
     """cluster.replace_after: its replicas are made anew on the node that has none."""
-    port = free_port_range(4)
-    initial = ", ".join(f"{{node: {n}, host: 127.0.0.1, grpc_port: {port + 10 * n - 9}, raft_port: {port + 10 * n - 8}}}"
-                        for n in (1, 2, 3))
-    with contextlib.ExitStack() as stack:
-        nodes = [stack.enter_context(Server(port=port + 10 * n - 10, values={
-            "node.id": n, "cluster.replace_after": "1s", "cluster.initial": f"[{initial}]" if n < 4 else None, **PATIENT,
-            "cluster.join": f"127.0.0.1:{port + 1}" if n == 4 else None})) for n in (1, 2, 3, 4)]
-        for s in nodes[:2]:
-            s.spawn()
-        nodes[2].start()  # ready when it has the others
-        nodes[3].start()
-        conn = nodes[3].connect()
+    with Servers(3, {"cluster.replace_after": "1s"}) as nodes:
+        nodes.join(4)
+        conn = nodes.connect(4)
         query(conn, "CREATE TABLE t (id int PRIMARY KEY)")
-        nodes[2].stop(signal.SIGKILL)
+        nodes.kill(3)
 
         def replicas():
             return [sorted(r) for r, in query(conn, "SELECT replicas FROM sherd_shards")]

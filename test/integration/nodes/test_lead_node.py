@@ -15,7 +15,7 @@ import grpc
 from cluster import query
 from peer import encode
 from server import await_that, expect, run_cases
-from test_rescue import Nodes
+from servers import Servers
 
 SETTINGS = {"cluster.follow_after": "30s", "node.loops": 1}
 PATIENCE_S = 240
@@ -52,7 +52,7 @@ def split_into_rows(c, rows):
 
 def failover(shards, limit_s=None):
     with contextlib.ExitStack() as stack:
-        c = Nodes(stack, 3, SETTINGS | {"raft.election_ms": 500 if limit_s else 3000})
+        c = stack.enter_context(Servers(3, SETTINGS | {"raft.election_ms": 500 if limit_s else 3000}))
         query(c.connect(1), f"CREATE TABLE t (id int PRIMARY KEY, v int); INSERT INTO t SELECT generate_series(1, {shards}), 0")
         split_into_rows(c, shards)
         lead = await_that(lambda: common_leader(c, 1), "one node leads everything", PATIENCE_S)
@@ -81,7 +81,7 @@ def failover(shards, limit_s=None):
 def large_shard():
     rows = 3_400_000
     with contextlib.ExitStack() as stack:
-        c = Nodes(stack, 3, SETTINGS)
+        c = stack.enter_context(Servers(3, SETTINGS))
         conn, is_over = c.connect(1), threading.Event()
         query(conn, "CREATE TABLE t (id int PRIMARY KEY, v int, pad text)")
         for first in range(1, rows, 500):  # One large statement would have the shard split ahead of it.

@@ -10,7 +10,8 @@ import psycopg2
 
 from cluster import query
 from server import await_that, expect
-from nodes.test_rescue import Nodes, run
+from servers import Servers
+from nodes.test_rescue import run
 from wire import Wire, row
 from writer import Writer, check_rows, make_table
 
@@ -27,7 +28,7 @@ def split(c, shard, row, *more):
 
 def by_hand(stack):
     folder = stack.enter_context(tempfile.TemporaryDirectory(prefix="sherd-test-"))
-    c = Nodes(stack, 3, {"backup.directories": f"[{folder}]"})
+    c = stack.enter_context(Servers(3, {"backup.directories": f"[{folder}]"}))
     c.says("shard balance off", 0)
     c.join(4)
     c.await_status(lambda s: s["nodes"][3]["state"] == "up", "the first heartbeat of node 4")
@@ -70,7 +71,7 @@ def by_hand(stack):
 
 def own_writes(stack):
     """A transaction whose keys go to another shard is run again. It does not go on without what it has written."""
-    c = Nodes(stack, 1)
+    c = stack.enter_context(Servers(1))
     conn = c.connect(1)
     query(conn, "CREATE TABLE t (id int PRIMARY KEY); INSERT INTO t VALUES (7)")
     changes = lambda: split(c, 2, "table t (5)"), lambda: c.says("shard merge 2", 0, "is merged")
@@ -89,7 +90,7 @@ def own_writes(stack):
 
 def statement_without_retries(stack):
     """With sherd.auto_retry off, a split waits for a single statement as it does for a transaction block."""
-    c = Nodes(stack, 1)
+    c = stack.enter_context(Servers(1))
     conn, holder = c.connect(1), c.connect(1)
     query(holder, "CREATE TABLE t (id int PRIMARY KEY); INSERT INTO t VALUES (7); SELECT pg_advisory_lock(1)")
     query(conn, "SET sherd.auto_retry = off")
@@ -106,7 +107,7 @@ def statement_without_retries(stack):
 
 def locked_dead_intent(stack):
     """A merge does not keep a shard out of service while it waits for a cleanup that a row lock prevents."""
-    c = Nodes(stack, 1)
+    c = stack.enter_context(Servers(1))
     large, holder, watcher = c.connect(1), c.connect(1), c.connect(1)
     query(large, "CREATE TABLE t (id int PRIMARY KEY, v text); INSERT INTO t SELECT generate_series(1, 200), 'old'")
     split(c, 2, "table t (1)")
@@ -126,7 +127,7 @@ def locked_dead_intent(stack):
 
 def lookups(stack):
     """A read through an index keeps its order and its snapshot when rows go to another shard, or are there."""
-    c = Nodes(stack, 1)
+    c = stack.enter_context(Servers(1))
     conn, other = c.connect(1), c.connect(1)
     query(conn, "CREATE TABLE t (id int PRIMARY KEY, k int NOT NULL, v int); CREATE INDEX ON t (k)")
     query(conn, "INSERT INTO t SELECT i, i * 7 % 3000, 0 FROM generate_series(1, 3000) i")
@@ -157,7 +158,7 @@ def lookups(stack):
 
 def reads_across_a_split(stack):
     """A read that cannot run again, because its client has got rows, follows its keys to the new shard."""
-    c = Nodes(stack, 1)
+    c = stack.enter_context(Servers(1))
     conn = c.connect(1)
     query(conn, "CREATE TABLE t (id int PRIMARY KEY, v int); INSERT INTO t SELECT generate_series(1, 4000), 0")
     w = Wire(conn.info.port)
@@ -176,7 +177,7 @@ def reads_across_a_split(stack):
 
 
 def by_themselves(stack):
-    c = Nodes(stack, 3, {"cluster.merge_after": "2s"})
+    c = stack.enter_context(Servers(3, {"cluster.merge_after": "2s"}))
     conn = c.connect(1)
     query(conn, "CREATE TABLE stays (id int PRIMARY KEY) WITH (sharding = 'hash', shards = 2)")
     c.await_status(lambda s: len(s["shards"]) == 2, "the buckets")

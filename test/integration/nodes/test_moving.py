@@ -3,97 +3,73 @@
 import json
 import os
 import pathlib
-import shutil
+import shlex
 import subprocess
 import sys
-import tempfile
 
 import psycopg2
 
 from cluster import Cluster, query
-from ports import free_port_range, give_back
-from server import SHERDD, await_that, expect, expect_text, run_cases
+from server import await_that, expect, expect_text, run_cases
+from servers import Servers
 
 PATIENCE_S = 120
 
 
-class Nodes:
-    """Three nodes with the same ports on different loopback addresses, configured by variables and flags alone."""
+def start(c, *numbers):
+    """The nodes have the same ports on different loopback addresses, and are configured by variables and flags alone."""
+    initial = ", ".join(f"{{node: {n}, host: {host}, grpc_port: {c.port + 1}, raft_port: {c.port + 2}}}" for n, host in c.listed.items())
+    for n in numbers:
+        c[n].environment.update({f"SHERDD_PORTS_{name.upper()}": str(port) for name, port in c[1].ports.items()},
+                                SHERDD_CLUSTER_INITIAL=f"[{initial}]", SHERDD_SQL_PASSWORD="secret", SHERDD_SQL_SOCKET_DIR="off",
+                                SHERDD_RAFT_ELECTION_MS="2000")
+        flags = shlex.join([f"--set=node.id={n}", f"--set=node.host={c.hosts[n]}", f"--set=storage.data_dir={c[n].data}"])
+        c[n].prefix = ["sh", "-c", f'exec "$0" {flags}']  # This drops --config.
+        c[n].spawn()
 
-    def __init__(self):
-        self.dir = tempfile.mkdtemp(prefix="sherd-test-")
-        self.port = free_port_range(1)
-        self.hosts = {n: f"127.0.1.{n}" for n in (1, 2, 3)}
-        self.listed = dict(self.hosts)  # what cluster.initial says
-        self.processes = {}
 
-    def start(self, *numbers):
-        initial = ", ".join(f"{{node: {n}, host: {host}, grpc_port: {self.port + 1}, raft_port: {self.port + 2}}}"
-                            for n, host in self.listed.items())
-        variables = {"SHERDD_CLUSTER_INITIAL": f"[{initial}]", "SHERDD_SQL_PASSWORD": "secret", "SHERDD_SQL_SOCKET_DIR": "off",
-                     "SHERDD_RAFT_ELECTION_MS": "2000",
-                     **{f"SHERDD_PORTS_{name}": str(self.port + i) for i, name in enumerate(("SQL", "GRPC", "RAFT", "HTTP"))}}
-        for n in numbers:
-            flags = [f"--set=node.id={n}", f"--set=node.host={self.hosts[n]}", f"--set=storage.data_dir={self.dir}/{n}"]
-            self.processes[n] = subprocess.Popen([SHERDD, *flags], env={**os.environ, **variables}, stdout=subprocess.DEVNULL)
+def ask(c, n, sql):
+    """Repeats the statement until the node has answered it."""
+    def attempt():
+        expect(c[n].is_up(), c[n].text())
+        with psycopg2.connect(host=c.hosts[n], port=c.port, user="sherd", password="secret", connect_timeout=30) as conn:
+            return query(conn, sql) or [()]
+    return await_that(attempt, f"node {n} answers {sql}", PATIENCE_S, tolerate=psycopg2.OperationalError)
 
-    def kill(self, *numbers):
-        for n in numbers:
-            self.processes[n].kill()
-            self.processes.pop(n).wait()
 
-    def ask(self, n, sql):
-        """Repeats the statement until the node has answered it."""
-        def attempt():
-            expect(self.processes[n].poll() is None, f"node {n} has ended with {self.processes[n].poll()}")
-            try:
-                with psycopg2.connect(host=self.hosts[n], port=self.port, user="sherd", password="secret", connect_timeout=30) as c:
-                    return query(c, sql) or [()]
-            except psycopg2.OperationalError:
-                return None
-        return await_that(attempt, f"node {n} answers {sql}", PATIENCE_S)
-
-    def write(self, n, value):
-        self.ask(n, f"INSERT INTO t VALUES ({value}) ON CONFLICT DO NOTHING")
-
-    def __enter__(self):
-        return self
-
-    def __exit__(self, kind, value, trace):
-        self.kill(*list(self.processes))
-        for n in self.hosts if kind is not None else ():
-            subprocess.run(["tail", "-n", "15", f"{self.dir}/{n}/log/system.log"])
-        shutil.rmtree(self.dir)
-        give_back(self.port)
+def write(c, n, value):
+    ask(c, n, f"INSERT INTO t VALUES ({value}) ON CONFLICT DO NOTHING")
 
 
 def nodes_change_their_addresses():
-    with Nodes() as c:
-        c.start(1, 2, 3)
-        c.ask(1, "CREATE TABLE IF NOT EXISTS t (id int PRIMARY KEY)")
+    with Servers(start=False) as c:
+        c.hosts = {n: f"127.0.1.{n}" for n in c}
+        c.listed = dict(c.hosts)  # what cluster.initial says
+        start(c, 1, 2, 3)
+        ask(c, 1, "CREATE TABLE IF NOT EXISTS t (id int PRIMARY KEY)")
         for n in (2, 3):
-            c.write(n, n)
+            write(c, n, n)
         # Two nodes move one after the other, and nobody corrects cluster.initial.
         for n in (2, 3):
             c.kill(n)
             c.hosts[n] = f"127.0.2.{n}"
-            c.start(n)
-            c.write(n, 10 + n)
+            start(c, n)
+            write(c, n, 10 + n)
         # The third one finds them after a restart, and they form a majority without it.
-        await_that(lambda: all(host in pathlib.Path(c.dir, str(n), "identity").read_text()
+        await_that(lambda: all(host in pathlib.Path(c[n].data, "identity").read_text()
                                for n in c.hosts for other, host in c.hosts.items() if other != n), "all note the addresses", PATIENCE_S)
         c.kill(1)
-        c.write(2, 20)
-        c.start(1)
-        c.write(1, 21)
+        write(c, 2, 20)
+        start(c, 1)
+        write(c, 1, 21)
         # All move while they are stopped. Only the corrected list tells them where the others are.
         c.kill(1, 2, 3)
         c.hosts = {n: f"127.0.3.{n}" for n in c.hosts}
         c.listed = dict(c.hosts)
-        c.start(1, 2, 3)
+        start(c, 1, 2, 3)
         for n in c.hosts:
-            c.write(n, 30 + n)
-        rows = c.ask(3, "SELECT array_agg(id ORDER BY id) FROM t")
+            write(c, n, 30 + n)
+        rows = ask(c, 3, "SELECT array_agg(id ORDER BY id) FROM t")
         expect(rows == [([2, 3, 12, 13, 20, 21, 31, 32, 33],)], str(rows))
 
 

@@ -17,6 +17,7 @@ from nodes import Cluster  # noqa: E402
 
 from cluster import query  # noqa: E402
 from transactions.test_replay import check  # noqa: E402
+from waiting import await_that  # noqa: E402
 
 GAUGES = ("sherd_txn_open", "sherd_shard_workspaces", "sherd_shard_locks", "sherd_shard_workspace_bytes")
 
@@ -29,15 +30,6 @@ def connect(node):
 
 def held(nodes):
     return {g: sum(n.metric(g) for n in nodes) for g in GAUGES}
-
-
-def until(what, seconds, condition):
-    begin = time.monotonic()
-    while not condition():
-        if time.monotonic() - begin > seconds:
-            raise RuntimeError(f"not within {seconds} s: {what}")
-        time.sleep(0.05)
-    return time.monotonic() - begin
 
 
 def leaders(c):
@@ -59,7 +51,7 @@ def cut_off(c, is_waited_for):
     query(tx, "BEGIN")
     query(tx, "UPDATE t SET v = -1 WHERE id <= 50")
     query(tx, "SELECT * FROM t WHERE id > 90 FOR SHARE")
-    until("the gauges show the transaction", 10, lambda: all(held(c.nodes).values()))
+    await_that(lambda: all(held(c.nodes).values()), "the gauges show the transaction")
     c.net.isolate(cut.number, [n.number for n in c.nodes])
     begin = time.monotonic()
     other = connect(rest[0])
@@ -67,7 +59,7 @@ def cut_off(c, is_waited_for):
         query(other, "SET statement_timeout = '60s'")
         query(other, "UPDATE t SET v = v + 1000")  # waits for every shard's locks
         print(f"  a writer had its locks after {time.monotonic() - begin:.1f} s", flush=True)
-    until("the other nodes hold nothing", 30 if is_waited_for else 90, lambda: not any(held(rest).values()))
+    await_that(lambda: not any(held(rest).values()), "the other nodes hold nothing", 30 if is_waited_for else 90)
     took = time.monotonic() - begin
     print(f"  free after {took:.1f} s", flush=True)
     c.net.heal()
@@ -80,7 +72,7 @@ def cut_off(c, is_waited_for):
         print("  it has committed", flush=True)
     except psycopg2.Error as e:
         check(e.pgcode, "40001", "what the client of the router that was cut off is told")
-    until("nothing is left anywhere", 30, lambda: not any(held(c.nodes).values()))
+    await_that(lambda: not any(held(c.nodes).values()), "nothing is left anywhere", 30)
     check(query(other, "SELECT count(*), sum(v) FROM t"), [(100, 5050 + added)], "rows")
     query(tx, "ROLLBACK")
     query(tx, "UPDATE t SET v = 1 WHERE id = 1")

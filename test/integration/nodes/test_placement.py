@@ -1,24 +1,14 @@
 """Co-located and reference tables on a real cluster of four nodes: where rows are, that a transaction over
 corresponding rows is one shard's, errors, and both kinds of table after the loss of a node."""
 import sys
-import time
 import urllib.request
 
 import psycopg2
 
 from cluster import Cluster, query
+from waiting import await_that
 
 ORDERS = 200
-
-
-def wait_for(what, check, seconds=30):
-    end = time.monotonic() + seconds
-    while True:
-        got = check()
-        if got:
-            return got
-        assert time.monotonic() < end, f"not within {seconds} s: {what}"
-        time.sleep(0.05)
 
 
 def fails(conn, sql, state, text=""):
@@ -72,7 +62,7 @@ def colocated(c):
     query(c, "CREATE TABLE orders (id bigint PRIMARY KEY, who text) WITH (sharding = 'hash', shards = 4)")
     query(c, "CREATE TABLE items (order_id bigint REFERENCES orders, line int, what text, "
           "PRIMARY KEY (order_id, line)) WITH (colocate_with = 'orders')")
-    wait_for("four shards", lambda: len(shards_of(c, "orders")) == 4)
+    await_that(lambda: len(shards_of(c, "orders")) == 4, "four shards")
     c.autocommit = False
     for i in range(1, ORDERS + 1):
         query(c, "INSERT INTO orders VALUES (%s, %s)", (i, f"customer {i}"))
@@ -139,8 +129,8 @@ def one_shard_commits(cluster, c):
 def reference(c):
     query(c, "CREATE TABLE currency (code text PRIMARY KEY, rate numeric) WITH (sharding = 'reference')")
     query(c, "INSERT INTO currency VALUES ('EUR', 1), ('USD', 1.1)")
-    wait_for("a replica on every node", lambda: (lambda s: s and s[0] == "reference" and
-             sorted(s[1] + s[2]) == [1, 2, 3, 4] and len(s[1]) == 3)(reference_shard(c, "currency")))
+    await_that(lambda: (s := reference_shard(c, "currency")) and s[0] == "reference" and sorted(s[1] + s[2]) == [1, 2, 3, 4] and
+               len(s[1]) == 3, "a replica on every node")
     query(c, "ALTER TABLE currency ADD COLUMN name text")
     query(c, "CREATE INDEX currency_rate ON currency (rate)")
     query(c, "UPDATE currency SET name = 'euro' WHERE code = 'EUR'")
@@ -149,7 +139,7 @@ def reference(c):
 
 def after_kill(cluster, dead, ask):
     cluster.kill(dead)
-    c = wait_for("a node that answers", lambda: answers(cluster, ask))
+    c = await_that(lambda: answers(cluster, ask), "a node that answers")
     holds_all(c)
     query(c, "INSERT INTO currency VALUES (%s, 2)", (f"N{dead}",))
     assert query(c, "SELECT rate FROM currency WHERE code = %s", (f"N{dead}",)) == [(2,)]
@@ -165,7 +155,7 @@ def after_kill(cluster, dead, ask):
     assert leaders["orders"] == leaders["items"], leaders
     assert all(node != dead for _, node in leaders["orders"]), leaders
     cluster.start(dead)
-    wait_for(f"node {dead} is back", lambda: answers(cluster, dead)).close()
+    await_that(lambda: answers(cluster, dead), f"node {dead} is back").close()
     return c
 
 
@@ -184,8 +174,8 @@ def key_added_later(c):
     query(c, "CREATE TABLE late (id bigint, v int) WITH (sharding = 'hash', shards = 3)")
     query(c, "INSERT INTO late SELECT g, g FROM generate_series(1, 100) g")
     query(c, "ALTER TABLE late ADD PRIMARY KEY (id)")
-    wait_for("three shards of rows", lambda: len({
-        s for i in range(1, 21) for s in plan_shards(c, f"SELECT * FROM late WHERE id = {i}")}) == 3)
+    await_that(lambda: len({s for i in range(1, 21) for s in plan_shards(c, f"SELECT * FROM late WHERE id = {i}")}) == 3,
+               "three shards of rows")
     assert query(c, "SELECT count(*), sum(v) FROM late") == [(100, 5050)]
     query(c, "DROP TABLE late")
 
@@ -200,8 +190,7 @@ def in_transactions(c):
         query(c, f"INSERT INTO {table} SELECT g FROM generate_series(1, 30) g")
     query(c, "INSERT INTO b SELECT g, 1 FROM generate_series(1, 30) g")
     query(c, "COMMIT")
-    wait_for("shards", lambda: len(shards_of(c, "a")) == 3 and shards_of(c, "b") == shards_of(c, "a") and
-             reference_shard(c, "r"))
+    await_that(lambda: len(shards_of(c, "a")) == 3 and shards_of(c, "b") == shards_of(c, "a") and reference_shard(c, "r"), "shards")
     query(c, "BEGIN")
     query(c, "DROP TABLE b")
     query(c, "DROP TABLE a")
@@ -231,8 +220,8 @@ def main():
         c = after_kill(cluster, 2, 1)
         c = after_kill(cluster, 1, 4)
         query(c, "DROP TABLE currency")
-        wait_for("the dropped table's shard is one like any other", lambda: query(
-            c, "SELECT count(*) FROM sherd_shards WHERE placement = 'reference' OR learners <> '{}'") == [(0,)])
+        await_that(lambda: query(c, "SELECT count(*) FROM sherd_shards WHERE placement = 'reference' OR learners <> '{}'") == [(0,)],
+                   "the dropped table's shard is one like any other")
         query(c, "DROP TABLE items, orders")
         query(c, "CREATE TABLE orders (id bigint PRIMARY KEY) WITH (sharding = 'hash', shards = 2)")
         assert query(c, "SELECT count(*) FROM orders") == [(0,)]

@@ -1,7 +1,6 @@
 #!/usr/bin/python3
 """Between nodes: a cancel through another router, a lost majority, a peer that changes its address, and node.low_latency."""
 import contextlib
-import os
 import signal
 import subprocess
 import sys
@@ -9,25 +8,21 @@ import tempfile
 import threading
 
 from cluster import query
-from server import Server, await_that, expect, expect_text, run_cases
+from server import await_that, expect, expect_text, run_cases
+from servers import Servers
 from operations.test_security import SHERD, read, sherd
 from wire import Wire
 
 
 @contextlib.contextmanager
 def three_nodes(values=None, hosts=("127.0.0.1",) * 3, top=""):
-    with contextlib.ExitStack() as stack:
-        nodes = [stack.enter_context(Server(values={"node.id": i + 1, "node.host": hosts[i], **(values or {})})) for i in range(3)]
-        initial = ", ".join(f"{{node: {i + 1}, host: {hosts[i]}, grpc_port: {n.ports['grpc']}, raft_port: {n.ports['raft']}}}"
-                            for i, n in enumerate(nodes))
-        for n in nodes:
-            n.values["cluster.initial"] = f"[{initial}]"
-            with open(n.config(), "a") as config:
+    with Servers(3, values, own=lambda n: {"node.host": hosts[n - 1]}, start=False) as nodes:
+        for node in nodes.values():
+            with open(node.config(), "a") as config:
                 config.write(f"{top}\n")
-            n.spawn(config.name)
-        await_that(lambda: all("sherdd: ready" in n.text() for n in nodes) or not all(n.is_up() for n in nodes), "the cluster is up", 60)
-        expect(all(n.is_up() for n in nodes), "".join(n.text() for n in nodes))
-        yield nodes
+            node.spawn(config.name)
+        nodes.await_ready(*nodes)
+        yield list(nodes.values())
 
 
 def cancel_elsewhere(nodes):
@@ -69,13 +64,13 @@ def lost_majority(nodes):
     # A metadata leader answers until its lease ends. The first call that fails must already give the reason.
     status = [SHERD, "status", "-p", str(survivor.ports["grpc"])]
     expect_text(await_that(lambda: subprocess.run(status, capture_output=True, text=True).stderr, "sherd status fails"), *said)
-    await_that(lambda: survivor.metric("sherd_majority_lost") == 1, "the metric tells", 60)
+    await_that(lambda: survivor.metric("sherd_majority_lost") == 1, "the metric tells")
     expect(survivor.metric("sherd_nodes_unreachable") == 2, "another number of nodes is missing")
     expect_text(sherd("status", "--check", "-p", survivor.ports["grpc"], code=2), *said)
     log = f"{survivor.dir}/log/system.log"
     await_that(lambda: all(part in read(log) for part in said), "the log tells")
     nodes[1].start(60)
-    await_that(lambda: "has a majority again" in read(log), "the log tells of the recovery", 60)
+    await_that(lambda: "has a majority again" in read(log), "the log tells of the recovery")
     expect(survivor.metric("sherd_majority_lost") == 0, "the metric stays")
 
 
@@ -115,9 +110,8 @@ def new_address():
 def main():
     if len(sys.argv) > 1:
         return move_node(sys.argv[1])
-    patience = {"raft.election_ms": os.environ.get("SHERD_ELECTION_MS")}
     # A further loop takes the completions of its own sends, which the metric would count as polling.
-    with three_nodes({"node.low_latency": "false", "node.loops": 1, **patience}) as nodes:
+    with three_nodes({"node.low_latency": "false", "node.loops": 1}) as nodes:
         failed = run_cases([(f.__name__, lambda f=f: f(nodes)) for f in (cancel_elsewhere, without_low_latency, lost_majority)])
     return run_cases([("new_address", new_address)]) or failed
 

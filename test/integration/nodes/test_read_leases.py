@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 """A follower serves present reads of tables that are seldom written, and no client can tell."""
 import contextlib
+import itertools
 import os
 import signal
 import sys
@@ -13,71 +14,73 @@ from cluster import Cluster, query
 from server import await_that, expect, metric, run_cases
 
 KEYS_OF_A_PAGE = 65536  # SHARD_SCAN_PAGE
+TABLE_NUMBERS = itertools.count(1)
 TABLES = """CREATE TABLE rate (id int PRIMARY KEY, n int, name text UNIQUE) WITH (sharding = 'reference');
     CREATE TABLE bill (id serial PRIMARY KEY, n int);
     INSERT INTO rate SELECT g, g % 7, 'r' || g FROM generate_series(1, 3000) g"""
 
 
-class Nodes:
-    """`far` leads no shard with these tables."""
+def prepare(c):
+    """Creates the tables. Node `c.leader` leads all shards and has the session `c.near`; node `c.far` leads none."""
+    admin = c.connect()
+    query(admin, TABLES)
+    query(admin, "CREATE TABLE plain (id int PRIMARY KEY, n int, name text UNIQUE); INSERT INTO plain TABLE rate")
+    c.cli("shard", "balance", "off", "-p", str(c.sql_port(1) + 1))
+    await_that(lambda: query(admin, "SELECT count(*) FROM sherd_shards") == [(3,)], "the reference table has its shard")
+    c.leader = c.shard_leader()
+    for shard, in query(admin, "SELECT shard_id FROM sherd_shards"):
+        c.cli("shard", "lead", str(shard), "--node", str(c.leader), "-p", str(c.sql_port(1) + 1))
+    c.far = c.leader % 3 + 1
+    c.near = c.connect(c.leader)
 
-    def __init__(self, cluster):
-        self.cluster, self.count = cluster, 0
-        self.admin = cluster.connect()
-        query(self.admin, TABLES)
-        query(self.admin, "CREATE TABLE plain (id int PRIMARY KEY, n int, name text UNIQUE); INSERT INTO plain TABLE rate")
-        cluster.cli("shard", "balance", "off", "-p", str(cluster.sql_port(1) + 1))
-        await_that(lambda: query(self.admin, "SELECT count(*) FROM sherd_shards") == [(3,)], "the reference table has its shard", 60)
-        self.leader = cluster.shard_leader()
-        for shard, in query(self.admin, "SELECT shard_id FROM sherd_shards"):
-            cluster.cli("shard", "lead", str(shard), "--node", str(self.leader), "-p", str(cluster.sql_port(1) + 1))
-        self.far = self.leader % 3 + 1
-        self.near = cluster.connect(self.leader)
 
-    def leased(self):
-        return metric(self.cluster.sql_port(self.far) + 3, "sherd_shard_leased_reads_total")
+def leased(c):
+    return metric(c.sql_port(c.far) + 3, "sherd_shard_leased_reads_total")
 
-    def use(self, conn, table):
-        for _ in range(40):
-            query(conn, f"SELECT FROM {table} WHERE id = 1")
 
-    def await_lease(self, conn, table, sql=None):
-        def is_leased():
-            self.use(conn, table)
-            before = self.leased()
-            query(conn, sql or f"TABLE {table}")
-            return self.leased() > before
-        await_that(is_leased, f"a lease serves {sql or table}", 90)
+def use(conn, table):
+    for _ in range(40):
+        query(conn, f"SELECT FROM {table} WHERE id = 1")
 
-    def fresh_table(self):
-        """A table whose lease has not been revoked yet, and so comes soon."""
-        self.count += 1
-        query(self.near, f"CREATE TABLE t{self.count} (id int PRIMARY KEY, n int); INSERT INTO t{self.count} VALUES (1, 0), (2, 0)")
-        return f"t{self.count}"
+
+def await_lease(c, conn, table, sql=None):
+    def is_leased():
+        use(conn, table)
+        before = leased(c)
+        query(conn, sql or f"TABLE {table}")
+        return leased(c) > before
+    await_that(is_leased, f"a lease serves {sql or table}", 90)
+
+
+def fresh_table(c):
+    """A table whose lease has not been revoked yet, and so comes soon."""
+    table = f"t{next(TABLE_NUMBERS)}"
+    query(c.near, f"CREATE TABLE {table} (id int PRIMARY KEY, n int); INSERT INTO {table} VALUES (1, 0), (2, 0)")
+    return table
 
 
 def same_results(c):
-    on, off = c.cluster.connect(c.far), c.cluster.connect(c.far)
+    on, off = c.connect(c.far), c.connect(c.far)
     for table, setting in ("rate", "sherd.read_leases = off"), ("plain", "sherd.disable = read_leases"):
         query(off, f"RESET ALL; SET {setting}")
         for sql in ("SELECT * FROM {} ORDER BY id", "SELECT * FROM {} WHERE name = 'r77'",
                     "SELECT n, count(*) FROM {} GROUP BY 1 ORDER BY 1",
                     "SELECT id FROM {} ORDER BY name DESC LIMIT 5 OFFSET 200", "SELECT * FROM {} WHERE id = 0",
                     "SELECT a.name, b.name FROM {0} a JOIN {0} b ON b.id = a.n WHERE a.id < 30 ORDER BY a.id"):
-            before = c.leased()
+            before = leased(c)
             expected = query(off, sql.format(table))
-            expect(c.leased() == before, "the switch has no effect")
-            c.await_lease(on, table, sql.format(table))
+            expect(leased(c) == before, "the switch has no effect")
+            await_lease(c, on, table, sql.format(table))
             expect(query(on, sql.format(table)) == expected, f"{sql} on {table}")
 
 
 def changes_show_at_once(c):
     changes = {"UPDATE {} SET n = 5": [(1, 5), (2, 5)], "TRUNCATE {}": [], "ALTER TABLE {} DROP n": [(1,), (2,)],
                "ALTER TABLE {} ALTER n TYPE text": [(1, "0"), (2, "0")], "DROP TABLE {}": "42P01"}
-    tables = [c.fresh_table() for _ in changes]
-    far = c.cluster.connect(c.far)
+    tables = [fresh_table(c) for _ in changes]
+    far = c.connect(c.far)
     for table, (change, expected) in zip(tables, changes.items()):
-        c.await_lease(far, table)
+        await_lease(c, far, table)
         query(c.near, change.format(table))
         try:
             got = query(far, f"TABLE {table}")
@@ -91,19 +94,19 @@ def begin_leased(c, conn, begin, table, condition="id = 1"):
     def is_leased():
         if conn.info.transaction_status:
             query(conn, "INSERT INTO bill (n) VALUES (0); COMMIT")
-        c.use(conn, table)
+        use(conn, table)
         query(conn, begin)
         query(conn, "SELECT sherd_snapshot()")
-        before = c.leased()
+        before = leased(c)
         query(conn, f"SELECT n FROM {table} WHERE {condition}")
-        return c.leased() > before
+        return leased(c) > before
     await_that(is_leased, "a transaction reads under a lease", 90)
 
 
 def transactions_are_validated(c):
-    changed, untouched = c.fresh_table(), c.fresh_table()
-    far = c.cluster.connect(c.far)
-    c.await_lease(far, changed)
+    changed, untouched = fresh_table(c), fresh_table(c)
+    far = c.connect(c.far)
+    await_lease(c, far, changed)
     for table, change, expected in ((changed, 1, "40001"), (untouched, 2, None)):
         begin_leased(c, far, "BEGIN ISOLATION LEVEL SERIALIZABLE", table)
         query(c.near, f"UPDATE {table} SET n = 9 WHERE id = {change}")
@@ -118,9 +121,9 @@ def transactions_are_validated(c):
 
 def a_read_is_validated_to_its_end(c):
     """Rows that have come and gone since the read make the leader's first page end before the row that has changed."""
-    table = c.fresh_table()
-    far = c.cluster.connect(c.far)
-    c.await_lease(far, table)
+    table = fresh_table(c)
+    far = c.connect(c.far)
+    await_lease(c, far, table)
     begin_leased(c, far, "BEGIN ISOLATION LEVEL SERIALIZABLE", table, "n >= 0")
     query(c.near, f"INSERT INTO {table} SELECT -g, 0 FROM generate_series(1, {KEYS_OF_A_PAGE + 2000}) g")
     query(c.near, f"DELETE FROM {table} WHERE id < 0")
@@ -133,23 +136,23 @@ def a_read_is_validated_to_its_end(c):
 
 def writers_wait_for_readers(c):
     """At the default level the reader does not fail, as with a reservation."""
-    far = c.cluster.connect(c.far)
+    far = c.connect(c.far)
     begin_leased(c, far, "BEGIN", "rate")
-    revoked = metric(c.cluster.sql_port(c.leader) + 3, "sherd_shard_lease_revocations_total")
+    revoked = metric(c.sql_port(c.leader) + 3, "sherd_shard_lease_revocations_total")
     writer = threading.Thread(target=query, args=(c.near, "UPDATE rate SET n = n + 1 WHERE id = 1"))
     writer.start()
-    await_that(lambda: metric(c.cluster.sql_port(c.leader) + 3, "sherd_shard_lease_revocations_total") > revoked, "the writer revokes")
+    await_that(lambda: metric(c.sql_port(c.leader) + 3, "sherd_shard_lease_revocations_total") > revoked, "the writer revokes")
     query(far, "INSERT INTO bill (n) VALUES (1); COMMIT")
     writer.join()
 
 
 def silent_holder_is_waited_out(c):
-    table = c.fresh_table()
-    far = c.cluster.connect(c.far)
-    c.await_lease(far, table)
-    os.kill(c.cluster.pid(c.far), signal.SIGSTOP)
+    table = fresh_table(c)
+    far = c.connect(c.far)
+    await_lease(c, far, table)
+    os.kill(c.pid(c.far), signal.SIGSTOP)
     with contextlib.ExitStack() as stack:
-        stack.callback(os.kill, c.cluster.pid(c.far), signal.SIGCONT)
+        stack.callback(os.kill, c.pid(c.far), signal.SIGCONT)
         began = time.monotonic()
         query(c.near, f"DELETE FROM {table}")
         waited = time.monotonic() - began
@@ -158,8 +161,8 @@ def silent_holder_is_waited_out(c):
 
 
 def main():
-    with Cluster() as cluster:
-        c = Nodes(cluster)
+    with Cluster() as c:
+        prepare(c)
         cases = (same_results, changes_show_at_once, writers_wait_for_readers, transactions_are_validated,
                  a_read_is_validated_to_its_end, silent_holder_is_waited_out)
         return run_cases([(case.__name__, lambda case=case: case(c)) for case in cases if case.__name__ in sys.argv or len(sys.argv) == 1])

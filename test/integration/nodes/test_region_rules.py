@@ -11,15 +11,14 @@ import psycopg2
 from cluster import query
 from postgres import PG
 from server import await_that, expect, expect_text, run_cases
-from nodes.test_rescue import Nodes
+from servers import Servers
 
 REGIONS = {"a": {1, 2, 3}, "b": {4, 5}}
 RULES = "SELECT kind, name, replicas, regions, leader_region, is_inherited FROM sherd_placement_rules ORDER BY 1, 2"
 
 
-class RegionalNodes(Nodes):
-    def add(self, n, values):
-        return super().add(n, {**values, "node.locality": f"'region={'a' if n in REGIONS['a'] else 'b'},zone={n}'"})
+def locality(n):
+    return {"node.locality": f"'region={'a' if n in REGIONS['a'] else 'b'},zone={n}'"}
 
 
 def await_met(conn):
@@ -249,7 +248,7 @@ def reports(c, conn):
 def main():
     with contextlib.ExitStack() as stack:
         folder = stack.enter_context(tempfile.TemporaryDirectory(prefix="sherd-test-"))
-        c = RegionalNodes(stack, 5, {"backup.directories": f"[{folder}]"})
+        c = stack.enter_context(Servers(5, {"backup.directories": f"[{folder}]"}, own=locality))
         c.folder, conn = folder, c.connect(1)
         cases = refusals, kept_blocks, tables, rewrites, before_the_first_row, dropped, copies, statistics, reports
         return run_cases([(fn.__name__, lambda fn=fn: fn(c, conn)) for fn in cases if fn.__name__ in sys.argv or len(sys.argv) == 1])

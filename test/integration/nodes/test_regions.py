@@ -2,7 +2,8 @@
 """A cluster grows into three regions, with a zone for each node. Then the loss of any one region stops nothing."""
 from cluster import query
 from server import expect
-from nodes.test_rescue import Nodes, run
+from servers import Servers
+from nodes.test_rescue import run
 
 REGIONS = {"a": (1, 2), "b": (3, 4), "c": (5,)}
 REGION_OF = {node: region for region, nodes in REGIONS.items() for node in nodes}
@@ -10,11 +11,6 @@ REGION_OF = {node: region for region, nodes in REGIONS.items() for node in nodes
 
 def locality(node):
     return {"node.locality": f"'region={REGION_OF[node]},zone={node}'"}
-
-
-class RegionalNodes(Nodes):
-    def add(self, n, values):
-        return super().add(n, {**values, **locality(n)})
 
 
 def is_spread(status):
@@ -30,7 +26,7 @@ def is_at_rest(status):
 
 
 def any_one_region_may_be_lost(stack):
-    c = RegionalNodes(stack, 3)  # Every group begins with its majority in region a.
+    c = stack.enter_context(Servers(3, own=locality))  # Every group begins with its majority in region a.
     conn = c.connect(1)
     query(conn, "CREATE TABLE hashed (id int PRIMARY KEY) WITH (sharding = 'hash', shards = 2)")
     query(conn, "CREATE TABLE everywhere (id int PRIMARY KEY) WITH (sharding = 'reference')")

@@ -11,7 +11,8 @@ import psycopg2
 
 from cluster import query
 from server import await_that, expect, expect_text
-from nodes.test_rescue import Nodes, run
+from servers import Servers
+from nodes.test_rescue import run
 
 SHARD = 3
 RIGHT = b"right-700-"
@@ -99,16 +100,13 @@ def replicas(status):
     return {r["node"]: r["replica"] for r in shard["replicas"] if not r["learner"]}
 
 
-def await_verdict(c, command, code, *parts):
-    """A comparison leaves out a node that stalls. Only such an incomplete one is repeated."""
-    def has_verdict():
-        have, text = c.sherd(command)
-        if have == code and all(part in text for part in parts):
-            return True
-        expect(have in (code, 2) and ("was not compared" in text or "was not checked" in text), f"sherd {command}: {have}, {text}")
-        print(text, flush=True)
-        return False
-    await_that(has_verdict, f"sherd {command} says {parts}", 120)
+def await_connected(c):
+    """A comparison leaves out a node that it cannot call, as just after a restart. pg_stat_activity warns of such nodes."""
+    def reaches_all(node):
+        with contextlib.closing(c.connect(node)) as conn:
+            query(conn, "SELECT count(*) FROM pg_stat_activity")
+            return not conn.notices
+    await_that(lambda: all(map(reaches_all, c)), "the nodes reach each other")
 
 
 def await_rebuilt(c, node, count):
@@ -119,9 +117,10 @@ def await_rebuilt(c, node, count):
 
 def a_wrong_row_at_the_leader(c):
     c[3].stop()
-    await_verdict(c, "check --replicas", 2, "the replica on node 3 was not compared")
+    c.says("check --replicas", 2, "the replica on node 3 was not compared")
     plant(c[3], RIGHT, b"wrong-700-")
     c.start(3)
+    await_connected(c)
     c.await_status(lambda s: s["nodes"][2]["state"] == "up", "the first heartbeat of node 3")
     c.says(f"shard lead {SHARD} --node 3", 0)
     conn = c.connect(1)
@@ -129,18 +128,18 @@ def a_wrong_row_at_the_leader(c):
     expect(query(conn, read) == [("wrong-700-",)], "the planted row is not served")
     writer = Writer(c.connect(2))
     writer.await_progress()
-    await_verdict(c, "check --replicas", 1, f"shard {SHARD}: the current rows on node 3 differ from those of the majority",
-                  "equal replicas: 1, with replicas that differ: 1")
+    c.says("check --replicas", 1, f"shard {SHARD}: the current rows on node 3 differ from those of the majority",
+           "equal replicas: 1, with replicas that differ: 1")
     await_that(lambda: kept_copies(c[3]), "a copy is kept", 120)
     expect(query(conn, read) == [("right-700-",)], "the wrong row is still served")
     await_rebuilt(c, 3, 1)
     c.says(f"shard lead {SHARD} --node 3", 0)
     expect(query(conn, read) == [("right-700-",)], "the rebuilt replica has the wrong row")
-    await_verdict(c, "check --replicas", 0, "equal replicas: 2")
+    c.says("check --replicas", 0, "equal replicas: 2")
     writer.finish()
 
     c.says("status", 0, f"REPLACED: shard {SHARD}: the current rows on node 3")
-    await_that(lambda: sum(c[n].metric("sherd_replicas_diverged") or 0 for n in c) == 1, "the metric", 60)
+    await_that(lambda: sum(c[n].metric("sherd_replicas_diverged") or 0 for n in c) == 1, "the metric")
     with open(os.path.join(c[3].dir, "log", "error.log")) as log:
         expect_text(log.read(), "its rows differ from those of the majority")
     with contextlib.closing(Database(kept_copies(c[3])[0])) as copy:
@@ -154,9 +153,10 @@ def no_majority(c):
         c[node].stop()
         plant(c[node], RIGHT, b"node%d-700-" % node)
     c.start(1, 2)
+    await_connected(c)
     c.await_equal()
     before = replicas(json.loads(c.says("status --json", 0)))
-    await_verdict(c, f"check --replicas --shard {SHARD}", 1, "no majority of the replicas agrees")
+    c.says(f"check --replicas --shard {SHARD}", 1, "no majority of the replicas agrees")
     c.says("status --check", 2, "replicas that differ 1")
     expect(replicas(json.loads(c.says("status --json", 0))) == before and not kept_copies(c[1]) + kept_copies(c[2]),
            "a replica was replaced without a majority")
@@ -169,13 +169,15 @@ def in_the_background(c):
         c[node].values["storage.replica_check_interval"] = "2s"
     plant(c[1], b"node1-700-", RIGHT)
     c.start(1, 2, 3)
+    await_connected(c)
     await_that(lambda: kept_copies(c[2]), "the wrong row is found unasked", 120)
     await_rebuilt(c, 2, 2)
-    await_verdict(c, "check --replicas", 0, "equal replicas: 2")
+    c.says("check --replicas", 0, "equal replicas: 2")
 
 
 def two_shards(stack):
-    c = Nodes(stack, 3, {"storage.replica_check_interval": "0s"})
+    c = stack.enter_context(Servers(3, {"storage.replica_check_interval": "0s"}))
+    await_connected(c)
     conn = c.connect(1)
     query(conn, "CREATE TABLE t (id int PRIMARY KEY, v text)")
     query(conn, "INSERT INTO t SELECT i, 'right-' || i || '-' FROM generate_series(1, 1000) i")
@@ -200,6 +202,7 @@ def plant_in(c, *nodes):
         c[node].stop()
         plant(c[node], RIGHT, b"wrong-700-")
         c.start(node)
+    await_connected(c)
     c.await_status(lambda s: [n["state"] for n in s["nodes"]] == ["up"] * 4, "all nodes are up")
 
 
@@ -215,7 +218,7 @@ def moves_compare_first(stack):
         c.says(f"shard lead {SHARD} --node {wrong}", 0)
         c.says(f"shard move {SHARD} --from {leaving} --to {spare}" if count == 1 else f"node remove {leaving}", 0)
         c.await_status(lambda s: len(s["replaced"]) == count and len(replicas(s)) == 3, "the wrong replica is replaced")
-        await_verdict(c, "check --replicas", 0, "equal replicas: 2")
+        c.says("check --replicas", 0, "equal replicas: 2")
         expect(query(c.connect(1), "SELECT v FROM t WHERE id = 700") == [("right-700-",)], "the wrong row is served")
         c.says(f"shard release {SHARD}", 0)
 
@@ -229,19 +232,19 @@ def a_copy_is_no_witness(stack):
     c.says(f"shard move {SHARD} --from 1 --to 4", 0)
     plant_in(c, 3, 4)
     undecided = "on node 2 differ from those of node", "may be copies of each other", "Nothing is repaired"
-    await_verdict(c, f"check --replicas --shard {SHARD}", 1, *undecided)
+    c.says(f"check --replicas --shard {SHARD}", 1, *undecided)
     c.says("status --check", 2, "replicas that differ 1")
     c.says(f"shard move {SHARD} --from 2 --to 1", 1, "First choose the right replica")
     c.says(f"shard lead {SHARD} --node 3", 0)
 
     # The merge copies the rows back to node 1, into a shard of which no replica was ever a copy.
     c.says("shard merge 2", 0)
-    await_verdict(c, "check --replicas --shard 2", 1, *undecided)
+    c.says("check --replicas --shard 2", 1, *undecided)
 
     c.says("shard lead 2 --node 2", 0)
     c.says("shard move 2 --from 3 --to 4", 0)
     c.says("shard move 2 --from 1 --to 3", 0)
-    await_verdict(c, "check --replicas", 0, "equal replicas: 1")
+    c.says("check --replicas", 0, "equal replicas: 1")
     expect(query(c.connect(1), "SELECT v FROM t WHERE id = 700") == [("right-700-",)], "the wrong row is still served")
     c.await_status(lambda s: not s["differences"] and not s["replaced"], "the difference is no longer reported")
 
@@ -256,20 +259,22 @@ def plant_metadata(server, value):
 
 
 def wrong_metadata_is_found(stack):
-    c = Nodes(stack, 3, {"storage.replica_check_interval": "0s"})
-    await_verdict(c, "check --replicas --shard 1", 0, "the metadata group: its replicas are equal")
+    c = stack.enter_context(Servers(3, {"storage.replica_check_interval": "0s"}))
+    await_connected(c)
+    c.says("check --replicas --shard 1", 0, "the metadata group: its replicas are equal")
     for node in c:
         c[node].stop()
         c[node].values["storage.replica_check_interval"] = "2s"
         plant_metadata(c[node], b"wrong" if node == 3 else b"right")
     c.start(1, 2, 3)
+    await_connected(c)
     finding = "the metadata group: the keys on node 3 differ"
     c.await_status(lambda s: any(finding in text for text in s["differences"]), "the wrong value is found unasked")
-    await_verdict(c, "check --replicas", 1, finding, "sherd node remove", "with replicas that differ: 0")
+    c.says("check --replicas", 1, finding, "sherd node remove", "with replicas that differ: 0")
     await_that(lambda: "replicas that differ 1" in c.sherd("status --check")[1], "the health check fails", 120)
 
     c[3].stop()
-    await_verdict(c, "check --replicas --shard 1", 2, "the metadata group: the replica on node 3 was not compared")
+    c.says("check --replicas --shard 1", 2, "the metadata group: the replica on node 3 was not compared")
     c.join(4)
     c.await_status(lambda s: [n["state"] == "up" for n in s["nodes"]] == [True, True, False, True], "node 4 can replace node 3")
     c.says("node remove 3", 0)

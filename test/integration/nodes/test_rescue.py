@@ -1,7 +1,6 @@
 #!/usr/bin/python3
 """Majorities that are lost for good, clusters that grow to three copies, and replicas that contradict each other."""
 import contextlib
-import json
 import os
 import shutil
 import signal
@@ -11,71 +10,9 @@ import sys
 import tempfile
 import time
 
-from cluster import BIN, free_port_range, give_back, query
-from server import SHERDD, Server, await_that, expect, expect_text, run_cases
-
-PATIENT = {"raft.election_ms": os.environ.get("SHERD_ELECTION_MS", 500)}
-
-
-class Nodes(dict):
-    """Servers by number, with `values` in their configurations."""
-
-    def __init__(self, stack, founders, values=None, binary=SHERDD):
-        super().__init__()
-        self.stack, self.common, self.port = stack, {**PATIENT, **(values or {})}, free_port_range(6)
-        stack.callback(give_back, self.port)
-        numbers = range(1, founders + 1)
-        initial = ", ".join(f"{{node: {n}, host: 127.0.0.1, grpc_port: {self.port + 10 * n - 9}, "
-                            f"raft_port: {self.port + 10 * n - 8}}}" for n in numbers)
-        for n in numbers:
-            self.add(n, {"cluster.initial": f"[{initial}]"}).binary = binary
-        self.start(*numbers)
-
-    def add(self, n, values):
-        self[n] = self.stack.enter_context(Server(port=self.port + 10 * n - 10, values={"node.id": n, **self.common, **values}))
-        return self[n]
-
-    def start(self, *numbers):
-        for n in numbers:
-            self[n].spawn()
-        await_that(lambda: all("ready" in self[n].text() for n in numbers), f"nodes {numbers} are ready", 120)
-
-    def join(self, n, values=None):
-        self.add(n, {"cluster.initial": None, "cluster.join": f"127.0.0.1:{self.port + 1}", **(values or {})}).start(120)
-
-    def kill(self, *numbers):
-        for n in numbers:
-            self[n].stop(signal.SIGKILL)
-
-    def connect(self, n):
-        return self[n].connect()
-
-    def sherd(self, words, *more, via=1):
-        r = subprocess.run([os.path.join(BIN, "sherd"), *words.split(), *more, "-p", str(self[via].ports["grpc"])],
-                           stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=300, check=False)
-        return r.returncode, r.stdout
-
-    def says(self, words, code, *parts, via=1):
-        have, text = self.sherd(words, via=via)
-        expect(have == code, f"sherd {words}: {have}, {text}")
-        expect_text(text, *parts)
-        return text
-
-    def await_status(self, condition, what):
-        def holds():
-            time.sleep(0.5)  # each look is a process
-            code, text = self.sherd("status --json")
-            return code == 0 and condition(json.loads(text))
-        await_that(holds, what, 240)
-
-    def await_copies(self, *numbers):
-        self.await_status(lambda s: all(sorted(r["node"] for r in shard["replicas"] if not r["learner"]) == list(numbers)
-                                        for shard in s["shards"]), f"all shards are on nodes {numbers}")
-        self.await_status(lambda s: s["metadata_voters"] == 3, "three metadata members have a vote")
-
-    def await_equal(self):
-        self.await_status(lambda s: len({(r["shard"], r["last"]) for n in s["nodes"] for r in n["replicas"]}) == len(s["shards"]) and
-                          all(shard["leader"] and shard["lag"] == 0 for shard in s["shards"]), "no replica is behind")
+from cluster import query
+from server import SHERDD, await_that, expect, expect_text, run_cases
+from servers import Servers
 
 
 def rescue_metadata(server, code, part, *more):
@@ -91,7 +28,7 @@ def fill(conn):
 
 def two_of_three(stack):
     folder = stack.enter_context(tempfile.TemporaryDirectory(prefix="sherd-test-"))
-    c = Nodes(stack, 3, {"backup.directories": f"[{folder}]"})
+    c = stack.enter_context(Servers(3, {"backup.directories": f"[{folder}]"}))
     fill(c.connect(1))
     query(c.connect(1), 'CREATE TABLE "odd\x1b\nname" ()')
     query(c.connect(1), f"CREATE ARCHIVE a TO 'file://{folder}/a'")
@@ -137,7 +74,7 @@ def two_of_three(stack):
     expect(losses == [(1, 1), (2, 1), (3, 1)], f"losses: {losses}")
     expect(query(conn, "SELECT lost_reason FROM sherd_slots") == [("a rescue may have lost commits",)], "a slot outlives the rescue")
     query(conn, "SELECT pg_drop_replication_slot('feed')")
-    await_that(lambda: c[1].metric("sherd_rescued_shards") == 3, "the metric", 60)
+    await_that(lambda: c[1].metric("sherd_rescued_shards") == 3, "the metric")
     await_that(lambda: query(conn, "SELECT count(*) FROM sherd_backups WHERE kind = 'full'") == [(2,)], "a new full backup", 120)
     c.says(f"restore --table t --as t_lost --at {moment} a", 0)
     c.says("restore --table t --as t_now a", 0)
@@ -173,7 +110,7 @@ def two_of_three(stack):
 
 def shards_only(stack):
     """One founder: its shards grow to three copies, then two of these are lost."""
-    c = Nodes(stack, 1, {"cluster.replace_after": "1s"})
+    c = stack.enter_context(Servers(1, {"cluster.replace_after": "1s"}))
     conn = c.connect(1)
     fill(conn)
     for n in (2, 3):
@@ -194,7 +131,7 @@ def shards_only(stack):
 def missed_branch(stack):
     """The surviving replica has the parent's rows, but has not heard of the branch."""
     folder = stack.enter_context(tempfile.TemporaryDirectory(prefix="sherd-test-"))
-    c = Nodes(stack, 1, {"cluster.replace_after": "1s", "backup.directories": f"[{folder}]"})
+    c = stack.enter_context(Servers(1, {"cluster.replace_after": "1s", "backup.directories": f"[{folder}]"}))
     conn = c.connect(1)
     query(conn, "CREATE TABLE t AS SELECT generate_series(1, 100) AS id")
     for n in (2, 3):
@@ -227,7 +164,7 @@ def missed_branch(stack):
 
 
 def two_founders_grow(stack):
-    c = Nodes(stack, 2)
+    c = stack.enter_context(Servers(2))
     fill(c.connect(1))
     c.join(3, {"node.id": 0})
     c.await_copies(1, 2, 3)
@@ -242,7 +179,7 @@ def two_founders_grow(stack):
 
 def contradiction(stack):
     """Two nodes go on from older copies. The third has applied entries that they never had."""
-    c = Nodes(stack, 3)
+    c = stack.enter_context(Servers(3))
     query(c.connect(1), "CREATE TABLE t (id int PRIMARY KEY)")
     c.await_equal()
     for n in (1, 2, 3):
@@ -273,20 +210,14 @@ def contradiction(stack):
 
 def cloned_node(stack):
     """Two processes with one node id would break each other's connections for ever."""
-    c = Nodes(stack, 1)
+    c = stack.enter_context(Servers(1))
     c.join(2, {"node.roles": "[router]"})
     c[2].stop()
     clone = c.add(3, {key: c[2].values[key] for key in ("node.id", "node.roles", "cluster.initial", "cluster.join")})
     shutil.copytree(c[2].data, clone.data)
-    for _ in range(5):  # A node that stalls for a second is superseded, so start over then.
-        c.start(2)
-        c.says("node keep 2", 0, "in service")
-        clone.spawn()
-        await_that(lambda: clone.process.poll() is not None or "sherdd: ready" in clone.text(), "the copy starts or exits", 120)
-        if "node 2 is already running" in clone.text():
-            break
-        c.kill(2, 3)
-    expect_text(clone.text(), "node 2 is already running")
+    c.start(2)
+    c.says("node keep 2", 0, "in service")
+    clone.refuses("node 2 is already running", seconds=120)
     query(c.connect(2), "CREATE TABLE t (id int PRIMARY KEY)")
     c[2].process.send_signal(signal.SIGSTOP)
     c.start(3)

@@ -7,7 +7,7 @@ import psycopg2
 
 from cluster import query
 from server import await_that, expect, run_cases
-from nodes.test_rescue import Nodes
+from servers import Servers
 
 PATIENCE = 120
 
@@ -54,7 +54,7 @@ def only_for_monitors(c):
 
 def main():
     with contextlib.ExitStack() as stack:
-        c = Nodes(stack, 1)
+        c = stack.enter_context(Servers(1))
         return run_cases([(fn.__name__, lambda fn=fn: fn(c)) for fn in (tables_of_each_shard, load_comes_and_goes, only_for_monitors)])
 
 

@@ -18,9 +18,9 @@ import psycopg2
 
 from cluster import query
 from nodes.test_reachability import three_nodes
-from nodes.test_rescue import Nodes
 from operations.test_security import SHERD, make_certs, read, sherd
 from server import Server, await_that, expect, expect_text, run_cases
+from servers import Servers
 
 PTRACE_SEIZE, PTRACE_INTERRUPT, PTRACE_DETACH = 0x4206, 0x4207, 17
 WAIT_ALL = 0x40000000
@@ -34,7 +34,7 @@ def probe(node, path, method="GET"):
 
 
 def await_probe(node, path, code):
-    await_that(lambda: probe(node, path)[0] == code, f"{path} answers {code}", 60)
+    await_that(lambda: probe(node, path)[0] == code, f"{path} answers {code}")
     return probe(node, path)[1]
 
 
@@ -58,7 +58,7 @@ def admin(node, *args, code=0):
 
 def await_metric(nodes, name, value):
     """Of the metadata leader."""
-    await_that(lambda: any(n.metric("sherd_meta_leader") and n.metric(name) == value for n in nodes), f"{name} is {value}", 60)
+    await_that(lambda: any(n.metric("sherd_meta_leader") and n.metric(name) == value for n in nodes), f"{name} is {value}")
 
 
 def connect(*nodes, **options):
@@ -143,7 +143,7 @@ def new_shards_have_leaders(nodes):
     """Clients are served at once, and heartbeats tell of it up to a second later."""
     db = nodes[0].connect()
     query(db, "CREATE TABLE t (id int PRIMARY KEY) WITH (sharding = hash, shards = 4)")
-    await_that(lambda: not query(db, "TABLE sherd_jobs"), "the buckets have their shards", 60)
+    await_that(lambda: not query(db, "TABLE sherd_jobs"), "the buckets have their shards")
     query(db, "INSERT INTO t SELECT generate_series(1, 100)")
     expect_text(admin(nodes[1], "status"), "(0 without a leader)")
     await_whole(nodes[0])
@@ -246,7 +246,7 @@ def leader_out_of_reach(nodes):
 
 def run_cluster(cases):
     """Without detours, since they would hide these faults."""
-    with three_nodes({"node.detours": "false", "raft.election_ms": os.environ.get("SHERD_ELECTION_MS")}) as nodes:
+    with three_nodes({"node.detours": "false"}) as nodes:
         drains = simultaneous_drains, all_routers_drained, second_drain
         return run_cases([(f.__name__, lambda f=f: f(nodes)) for f in (new_shards_have_leaders, *drains, dead_node, *cases)])
 
@@ -254,7 +254,7 @@ def run_cluster(cases):
 def warning_outlasts_restarts():
     """Neither a new metadata leader nor a node that has just started hides that the nodes disagree."""
     with contextlib.ExitStack() as stack:
-        nodes = Nodes(stack, 3)
+        nodes = stack.enter_context(Servers(3))
         keys = pathlib.Path(nodes[3].dir, "backup.keys")
         keys.write_text("5a" * 32)
         keys.chmod(0o600)

@@ -10,7 +10,8 @@ import sys
 
 from cluster import query
 from server import await_that, expect, expect_text
-from nodes.test_rescue import Nodes, run
+from servers import Servers
+from nodes.test_rescue import run
 
 PATIENCE = 180
 ROWS = 1200
@@ -50,7 +51,7 @@ def notices(conn, statement):
 def drop_and_truncate(stack):
     """The tables on both sides share the shard and its files."""
     for whole_files in "true", "false":
-        server = Nodes(stack, 1, {**SETTINGS, "storage.gc_ttl": "1s", "storage.whole_files": whole_files})[1]
+        server = stack.enter_context(Servers(1, {**SETTINGS, "storage.gc_ttl": "1s", "storage.whole_files": whole_files}))[1]
         conn = server.connect()
         query(conn, "CREATE TABLE below AS SELECT generate_series(1, 100) AS n")
         load(conn, "t")
@@ -72,7 +73,7 @@ def drop_and_truncate(stack):
 
 
 def delete_and_vacuum(stack):
-    server = Nodes(stack, 1, {**SETTINGS, "storage.gc_ttl": "1s"})[1]
+    server = stack.enter_context(Servers(1, {**SETTINGS, "storage.gc_ttl": "1s"}))[1]
     conn, reader = server.connect(), server.connect()
     before = load(conn, "t")
     expect(notices(conn, "VACUUM t") == "", "a table without garbage has notices")
@@ -123,7 +124,7 @@ def await_no_stage(server):
 
 def install(stack):
     """A replica moves to node 4, which is killed at each step and gets a key in between. Then it moves back, key by key."""
-    c = Nodes(stack, 3, SETTINGS)
+    c = stack.enter_context(Servers(3, SETTINGS))
     rows = load(c.connect(1), "t")
     for n in 1, 2, 3:
         await_that(lambda n=n: c[n].metric("sherd_raft_log_memory_bytes") < LOADED // 8, "the log is truncated", PATIENCE)
@@ -157,7 +158,7 @@ def install(stack):
 
 
 def local_move(stack):
-    c = Nodes(stack, 1, {**SETTINGS, "node.loops": 2})
+    c = stack.enter_context(Servers(1, {**SETTINGS, "node.loops": 2}))
     server = c[1]
     conn = server.connect()
     query(conn, "CREATE TABLE t (id int PRIMARY KEY, pad bytea)")
@@ -180,7 +181,7 @@ def local_move(stack):
 
 def new_node(stack):
     """Nodes that are low on space give replicas to one that joins."""
-    c = Nodes(stack, 3, SETTINGS)
+    c = stack.enter_context(Servers(3, SETTINGS))
     query(c.connect(1), "CREATE TABLE t (id int PRIMARY KEY) WITH (sharding = 'hash', shards = 4)")
     query(c.connect(1), "INSERT INTO t SELECT generate_series(1, 100)")
     for server in c.values():

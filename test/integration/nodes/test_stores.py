@@ -7,7 +7,8 @@ import sys
 
 from cluster import query
 from server import await_that, expect
-from nodes.test_rescue import Nodes, run
+from servers import Servers
+from nodes.test_rescue import run
 from writer import Writer, check_rows
 
 PATIENCE = 120
@@ -47,7 +48,7 @@ def restart(c, node, loops, how=signal.SIGKILL):
 
 def crashes(stack):
     """With one loop the node empties its further stores. It is killed at each step of that, beside a writer."""
-    c = Nodes(stack, 1, {"node.loops": 4, **NO_MOVES_BY_LOAD})
+    c = stack.enter_context(Servers(1, {"node.loops": 4, **NO_MOVES_BY_LOAD}))
     server = c[1]
     load(c.connect(1))
     await_stores(server, "state.1", "state.2", "state.3")
@@ -78,7 +79,7 @@ def crashes(stack):
 
 
 def merge_and_lost_store(stack):
-    c = Nodes(stack, 1, {"node.loops": 2, **NO_MOVES_BY_LOAD})
+    c = stack.enter_context(Servers(1, {"node.loops": 2, **NO_MOVES_BY_LOAD}))
     server = c[1]
     conn = c.connect(1)
     query(conn, "CREATE TABLE t (id int PRIMARY KEY); INSERT INTO t SELECT generate_series(1, 100)")
@@ -103,7 +104,7 @@ def merge_and_lost_store(stack):
 
 def three_nodes(stack):
     """The nodes have different numbers of loops, and one of them moves leaders and followers beside a writer."""
-    c = Nodes(stack, 3, {"node.loops": 3, **NO_MOVES_BY_LOAD})
+    c = stack.enter_context(Servers(3, {"node.loops": 3, **NO_MOVES_BY_LOAD}))
     load(c.connect(1))
     await_stores(c[2], "state.1", "state.2")
     writer = Writer(c)

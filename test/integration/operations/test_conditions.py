@@ -26,11 +26,12 @@ import psycopg2
 from alert_rules import EXPRESSIONS, fires, samples_of
 from cluster import free_port_range, query
 from server import Server, await_that, expect, expect_text, run_cases
+from servers import Servers
 from slow_disk import SlowDisk, library
 from limits.test_survival import plant as set_failpoints
 from nodes import test_replica_check as replicas
-from nodes.test_regions import RegionalNodes
-from nodes.test_rescue import Nodes, rescue_metadata
+from nodes.test_regions import locality
+from nodes.test_rescue import rescue_metadata
 from nodes.test_signals import blocked
 from operations.test_backup_trials import site_with
 from operations.test_console import Api
@@ -56,10 +57,6 @@ def causes(*names, long=False):
         CASES[fn] = set(names), long
         return fn
     return register
-
-
-def poll(condition, what):
-    return await_that(lambda: condition() or time.sleep(0.2), what, PATIENCE_S)
 
 
 class Watch:
@@ -90,7 +87,7 @@ class Watch:
         return samples if fires(name, samples, label) else None
 
     def sees_alert(self, name, label=""):
-        SIGHTINGS.append((name, poll(lambda: self.alert(name, label), f"the alert Sherd{name} fires")))
+        SIGHTINGS.append((name, await_that(lambda: self.alert(name, label), f"the alert Sherd{name} fires", PATIENCE_S, interval=0.2)))
 
     def sees(self, name, *parts, label=""):
         """Returns what `sherd status` prints."""
@@ -105,28 +102,31 @@ class Watch:
             done = self.status(*flags)
             return done.returncode == 0 and all(text in done.stdout for text in texts) and done.stdout
 
-        poll(lambda: has_parts(self.console()), f"the console shows {name} with {parts}")
+        await_that(lambda: has_parts(self.console()), f"the console shows {name} with {parts}", PATIENCE_S, interval=0.2)
         self.sees_alert(name, label)
-        poll(lambda: (text := status_with(flags=["--json"])) and has_parts(json.JSONDecoder().raw_decode(text)[0]["findings"]),
-             f"--json has {name}")
-        poll(lambda: self.status("--check").returncode == max((EXIT_CODES[x["severity"]] for x in self.console()), default=0)
-             >= EXIT_CODES[severity], f"the exit code follows from {name} and the other findings")
-        return poll(lambda: status_with(*parts, f"[Sherd{name}]"), f"the status shows {name} with {parts}")
+        await_that(lambda: (text := status_with(flags=["--json"])) and has_parts(json.JSONDecoder().raw_decode(text)[0]["findings"]),
+                   f"--json has {name}", PATIENCE_S, interval=0.2)
+        await_that(lambda: self.status("--check").returncode == max((EXIT_CODES[x["severity"]] for x in self.console()), default=0)
+                   >= EXIT_CODES[severity], f"the exit code follows from {name} and the other findings", PATIENCE_S, interval=0.2)
+        return await_that(lambda: status_with(*parts, f"[Sherd{name}]"), f"the status shows {name} with {parts}", PATIENCE_S, interval=0.2)
 
     def sees_no_answer(self, name, part):
         """Without a metadata leader, the command has only an error to show."""
         self.sees_alert(name)
         if self.nodes[0].is_up():
-            poll(lambda: [x["severity"] for x in self.console(name)] == ["critical"], f"the console shows {name}")
+            await_that(lambda: [x["severity"] for x in self.console(name)] == ["critical"],
+                       f"the console shows {name}", PATIENCE_S, interval=0.2)
         check = self.status("--check")
         expect(check.returncode == 2 and part in check.stdout, check.stdout)
 
     def sees_no(self, *names):
-        poll(lambda: not any(self.console(name) or self.alert(name) for name in names), f"{names} have ended")
+        await_that(lambda: not any(self.console(name) or self.alert(name) for name in names),
+                   f"{names} have ended", PATIENCE_S, interval=0.2)
 
     def is_green(self):
         self.sees_no(*(name for name, c in CONDITIONS.items() if c.severity != "notice" and c.source == "gauge"))
-        poll(lambda: all(x["severity"] == "notice" for x in self.console()) and self.status("--check").returncode == 0, "all is well")
+        await_that(lambda: all(x["severity"] == "notice" for x in self.console()) and self.status("--check").returncode == 0,
+                   "all is well", PATIENCE_S, interval=0.2)
         self.sees_no("NodesDead", "KeysDiffer")
 
 
@@ -159,7 +159,7 @@ def restart(s, values):
     expect(s.stop() == 0, s.text())
     s.values.update(values)
     s.start(PATIENCE_S)
-    poll(lambda: Api(s.ports["http"]).request("GET", "/ready")[0] == 200, "the node is ready")
+    await_that(lambda: Api(s.ports["http"]).request("GET", "/ready")[0] == 200, "the node is ready", PATIENCE_S, interval=0.2)
 
 
 def send_sighup(s, values=()):
@@ -181,7 +181,7 @@ def subscriptions(stack):
     source = "CONNECTION 'host=127.0.0.1 port={} user=sherd dbname=sherd'"
     query(copy, "CREATE TABLE t (id int PRIMARY KEY)")
     query(copy, f"CREATE SUBSCRIPTION {name} {source.format(s.ports['sql'])} PUBLICATION p WITH (slot_name = s, source_timeout = 2)")
-    poll(lambda: query(copy, "SELECT state FROM sherd_subscriptions") == [("following",)], "it follows")
+    await_that(lambda: query(copy, "SELECT state FROM sherd_subscriptions") == [("following",)], "it follows", PATIENCE_S, interval=0.2)
     query(copy, "BEGIN; LOCK t")
     query(db, "INSERT INTO t VALUES (1)")
     w.sees("SubscriptionBehind", 'subscription "s"1" of database "copy"')
@@ -197,7 +197,8 @@ def subscriptions(stack):
     expect_text(query(copy, "SELECT error_hint FROM sherd_subscriptions")[0][0], "Create it again")
     query(copy, f"ALTER SUBSCRIPTION {name} REFRESH PUBLICATION")
     w.sees_no("SubscriptionGap")
-    poll(lambda: query(copy, "SELECT state FROM sherd_subscriptions") == [("following",)], "the table is copied")
+    await_that(lambda: query(copy, "SELECT state FROM sherd_subscriptions") == [("following",)],
+               "the table is copied", PATIENCE_S, interval=0.2)
     query(copy, "INSERT INTO t VALUES (424242)")
     query(db, "INSERT INTO t VALUES (424242)")
     expect("424242" not in w.sees("SubscriptionStopped", 'subscription "s"1" of database "copy"', "23505"), "a row is quoted")
@@ -209,11 +210,13 @@ def subscriptions(stack):
     s.start(PATIENCE_S)
     w.sees_alert("SubscriptionStopped", r'subscription="s\"1"')  # Nobody has asked for a status since the start.
     expect(s.metric("sherd_subscriptions_stopped") == 1, "a restart has hidden it")
-    poll(lambda: w.status("--check").returncode == 1, "the shards have reported their leaders, and the warning is left")
+    await_that(lambda: w.status("--check").returncode == 1,
+               "the shards have reported their leaders, and the warning is left", PATIENCE_S, interval=0.2)
 
     copy = s.connect("copy")
     query(copy, f"ALTER SUBSCRIPTION {name} SET (disable_on_error)")
-    poll(lambda: query(copy, "SELECT state FROM sherd_subscriptions") == [("disabled",)], "the error disables it")
+    await_that(lambda: query(copy, "SELECT state FROM sherd_subscriptions") == [("disabled",)],
+               "the error disables it", PATIENCE_S, interval=0.2)
     w.sees("SubscriptionStopped", "23505")
     query(copy, f"ALTER SUBSCRIPTION {name} {source.format(free_port_range(1))}")
     query(copy, f"ALTER SUBSCRIPTION {name} ENABLE")
@@ -324,7 +327,8 @@ def hours_pass(stack):
     w.sees("WayBackDead", "its slot is gone")
     query(db, f"DROP PUBLICATION {way_back}")
     query(db, "ALTER ARCHIVE a SET (hold = '1s')")
-    poll(lambda: "released" in (query(db, "SELECT error FROM sherd_archives")[0][0] or ""), "the safepoint is released")
+    await_that(lambda: "released" in (query(db, "SELECT error FROM sherd_archives")[0][0] or ""),
+               "the safepoint is released", PATIENCE_S, interval=0.2)
     query(db, "ALTER ARCHIVE a SET (hold = '1d')")  # Otherwise the next jump of the clock can open a second gap.
     query(db, "BACKUP a")
     w.sees("ArchiveGap", 'archive "a" has a gap from', label='archive="a"')
@@ -402,12 +406,13 @@ def recent_events(stack):
 
     audit_log = pathlib.Path(s.dir, "log", "audit.log")
     send_sighup(s, {"audit.statements": "[read]"})
-    poll(lambda: s.metric("sherd_audit_queued_bytes") == 0, "the audit log is written")
+    await_that(lambda: s.metric("sherd_audit_queued_bytes") == 0, "the audit log is written", PATIENCE_S, interval=0.2)
     audit_log.unlink()
     audit_log.mkdir()
-    poll(lambda: [query(db, "SELECT 1") for _ in range(200)] and s.metric("sherd_audit_lines_lost_total") > 0, "lines are dropped")
+    await_that(lambda: [query(db, "SELECT 1") for _ in range(200)] and s.metric("sherd_audit_lines_lost_total") > 0,
+               "lines are dropped", PATIENCE_S, interval=0.2)
     audit_log.rmdir()
-    poll(lambda: s.metric("sherd_audit_queued_bytes") == 0, "the audit log is written")
+    await_that(lambda: s.metric("sherd_audit_queued_bytes") == 0, "the audit log is written", PATIENCE_S, interval=0.2)
     # A line that the node first counts after the step of the clock would be a recent one.
     w.sees("AuditLinesLost", f"dropped audit lines on node 1 in the last 15 minutes: {int(s.metric('sherd_audit_lines_lost_total'))}")
     set_clock(s, 0.3)
@@ -470,7 +475,8 @@ def expired_certificate(stack):
     s = single(stack, {"tls.dir": certs, "sql.auth": "trust"}, with_clock=True)[0]
     set_clock(s, 25)
     w = Watch(s, certs=certs)
-    poll(lambda: "WARNING: the certificate of node 1 or of its CA has expired" in w.status().stdout, "the status warns")
+    await_that(lambda: "WARNING: the certificate of node 1 or of its CA has expired" in w.status().stdout,
+               "the status warns", PATIENCE_S, interval=0.2)
 
 
 @causes("MemoryShort", long=True)
@@ -479,7 +485,8 @@ def memory(stack):
     query(db, "BEGIN")
     for i in range(50):
         query(db, f"DECLARE c{i} SCROLL CURSOR FOR SELECT repeat('x', 100000) || generate_series(1, 30); MOVE ALL IN c{i}")
-    used_mb = poll(lambda: (mb := s.metric("sherd_memory_used_bytes") / 2**20) > 250 and mb, "the cursors hold their rows")
+    used_mb = await_that(lambda: (mb := s.metric("sherd_memory_used_bytes") / 2**20) > 250 and mb,
+                         "the cursors hold their rows", PATIENCE_S, interval=0.2)
     send_sighup(s, {"node.memory_mb": int(used_mb / 0.95), "sql.session_memory_mb": None})
     w.sees("MemoryShort", "node 1 uses")
     query(db, "COMMIT")
@@ -500,7 +507,7 @@ def disk_fills_up(stack):
 # ---- several nodes ----
 
 def three(stack, values=None):
-    c = Nodes(stack, 3, values)
+    c = stack.enter_context(Servers(3, values))
     w = Watch(*c.values())
     w.is_green()
     return c, w
@@ -530,7 +537,7 @@ def keys_differ(stack):
 
 @causes("ClaimedByOtherCluster", long=True)
 def founder_without_its_disk(stack):
-    c = Nodes(stack, 1)
+    c = stack.enter_context(Servers(1))
     c.join(2)
     c.join(3)
     c.await_copies(1, 2, 3)
@@ -615,8 +622,8 @@ def changed_geos(stack):
     expect_text(pathlib.Path(s.dir, "log", "error.log").read_text(), "GEOS has changed")
     query(db, "BEGIN; UPDATE t SET n = DEFAULT; SELECT * FROM sherd_check('t'); ROLLBACK")
     expect(query(db, "SELECT object_name FROM sherd_check()") == [("n",)], "the column is outdated")
-    poll(lambda: [x["message"].partition("match ")[2] for x in w.console("GeosChanged")] == ['column "n" in sherd.public.t'],
-         "only the table with a wrong row is left")
+    await_that(lambda: [x["message"].partition("match ")[2] for x in w.console("GeosChanged")] == ['column "n" in sherd.public.t'],
+               "only the table with a wrong row is left", PATIENCE_S, interval=0.2)
     query(db, "UPDATE t SET n = DEFAULT")
     expect(not query(db, "SELECT * FROM sherd_check()"), "the column is right")
     w.sees_no("GeosChanged")
@@ -638,7 +645,8 @@ def audit_refuses(stack):
     s = stack.enter_context(Server(values={"node.id": 2, "cluster.initial": None, "cluster.join": f"127.0.0.1:{first.ports['grpc']}",
                                            "node.roles": "[router]", "audit.overload": "refuse", "audit.queue": "16kB"}))
     w, audit_log = Watch(first, s.start(PATIENCE_S)), pathlib.Path(s.dir, "log", "audit.log")
-    poll(lambda: audit_log.exists() and s.metric("sherd_audit_queued_bytes") == 0, "the audit log is written")
+    await_that(lambda: audit_log.exists() and s.metric("sherd_audit_queued_bytes") == 0,
+               "the audit log is written", PATIENCE_S, interval=0.2)
     audit_log.unlink()
     audit_log.mkdir()
     s.connect().close()
@@ -771,13 +779,14 @@ def last_router_dies(stack):
     stack.enter_context(Server(values=joining)).start(PATIENCE_S).stop(signal.SIGKILL)
     w = Watch(first)
     w.sees_alert("NodesDead")
-    poll(lambda: "no router is left" in w.status().stdout and w.status("--check").returncode == 2, "the status is critical")
+    await_that(lambda: "no router is left" in w.status().stdout and w.status("--check").returncode == 2,
+               "the status is critical", PATIENCE_S, interval=0.2)
 
 
 @causes("ShardsWithoutLeader", "UnknownOutcomes", long=True)
 def majority_dies_in_a_commit(stack):
     """The metadata group keeps its majority."""
-    c = Nodes(stack, 3)
+    c = stack.enter_context(Servers(3))
     c.says("shard balance off", 0)
     leader = c.add(4, {"cluster.initial": None, "cluster.join": f"127.0.0.1:{c.port + 1}"})
     pathlib.Path(leader.dir, "failpoints").touch()
@@ -816,7 +825,7 @@ def wrong_rows(stack):
     c[3].stop()
     replicas.plant(c[3], replicas.RIGHT, b"wrong-700-")
     c.start(3)
-    poll(lambda: c.sherd("check --replicas")[0] == 1, "the wrong row is found")
+    await_that(lambda: c.sherd("check --replicas")[0] == 1, "the wrong row is found", PATIENCE_S, interval=0.2)
     w.sees("ReplicaDiverged", "on node 3")
     await_that(lambda: replicas.kept_copies(c[3]), "a copy is kept", PATIENCE_S)
     replicas.await_rebuilt(c, 3, 1)
@@ -826,7 +835,7 @@ def wrong_rows(stack):
 
 @causes("GroupsInOneRegion", long=True)
 def one_region(stack):
-    c = RegionalNodes(stack, 3)
+    c = stack.enter_context(Servers(3, own=locality))
     c.says("shard balance off", 0)
     c.join(4)
     c.join(5)

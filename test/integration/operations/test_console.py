@@ -37,10 +37,6 @@ INSERT INTO "<script>" VALUES (1, '{MARKUP}');
 """
 
 
-def eventually(condition, what):
-    return await_that(condition, what, PATIENCE_S)
-
-
 class Api:
     """The console's calls without a browser."""
 
@@ -71,7 +67,7 @@ def api(c, user, node=1):
 
 def listed(client, name, fits):
     """A node that is slow to answer is left out of a list, so this asks until the entry is there."""
-    return eventually(lambda: next(filter(fits, client.call(name)[name]), None), f"an entry of {name}")
+    return await_that(lambda: next(filter(fits, client.call(name)[name]), None), f"an entry of {name}")
 
 
 def statement(client, text):
@@ -99,7 +95,7 @@ def all_is_well(c, b):
     sherd("shard", "balance", "off", "-p", c.port + 1, "--certs", c.certs)
     query(db, SCHEMA)
     query(db, "CREATE TABLE counters (id int PRIMARY KEY, n int) WITH (sharding = 'hash', shards = 4)")
-    eventually(lambda: not query(db, "TABLE sherd_jobs"), "the buckets have their shards")
+    await_that(lambda: not query(db, "TABLE sherd_jobs"), "the buckets have their shards")
     b.open(f"https://127.0.0.1:{c.port + 3}/")
     b.type("input[name=password]", "wrong")
     b.press("Enter")
@@ -171,7 +167,7 @@ def lock_holder(c, b):
         b.click("dialog button", "End the session")
         waiting.result(PATIENCE_S)
     b.see("#blockers", "No session waits")
-    eventually(lambda: re.search(rf'"user":"root".*"pg_terminate_backend".*{pid}', read(f"{c.dir}/node1/log/audit.log")), "an audit line")
+    await_that(lambda: re.search(rf'"user":"root".*"pg_terminate_backend".*{pid}', read(f"{c.dir}/node1/log/audit.log")), "an audit line")
 
 
 def waits_and_conflicts(c, b):
@@ -257,7 +253,7 @@ def editor(c, b):
     b.click("#editor button", "Run and explain")
     b.see("#result .plan", "Execution Time")
     run("SELECT pg_sleep(1000)")
-    eventually(lambda: query(db, ASLEEP), "it runs")
+    await_that(lambda: query(db, ASLEEP), "it runs")
     b.click("#editor button", "Stop")
     b.see("#result [role=alert]", "57014")
 
@@ -387,7 +383,7 @@ def renewed_certificate(c, b):
     db, root = c.login(), api(c, "root")
     with ThreadPoolExecutor() as pool:
         running = pool.submit(root.request, "POST", "/api/sql", "sql=SELECT pg_sleep(1000)")
-        eventually(lambda: query(db, ASLEEP), "it runs")
+        await_that(lambda: query(db, ASLEEP), "it runs")
         sherd("cert", "create-node", 1, "127.0.0.1", "--dir", c.certs, "--replace")
         os.kill(c.pid(1), signal.SIGHUP)
         expect(running.exception(PATIENCE_S) is not None or running.result()[0] == 503, "the call has got a result")
@@ -397,7 +393,7 @@ def renewed_certificate(c, b):
         with contextlib.suppress(OSError):
             return root.request("POST", "/api/viewer")[0] == 200
 
-    eventually(is_served, "the login goes on")
+    await_that(is_served, "the login goes on")
 
 
 def without_passwords(c, b):
@@ -425,7 +421,7 @@ def without_passwords(c, b):
         second.values.update({"sql.auth": "trust", "node.id": 2, "node.roles": "[shard]", "cluster.initial": None,
                               "cluster.join": f"127.0.0.1:{first.ports['grpc']}"})
         second.start(PATIENCE_S)
-        eventually(lambda: Api(second.ports["http"]).request("POST", "/api/login")[0] == 200, "it reaches the router")
+        await_that(lambda: Api(second.ports["http"]).request("POST", "/api/login")[0] == 200, "it reaches the router")
         b.open(f"http://127.0.0.1:{second.ports['http']}/")
         try:
             b.see(".tile", "2 of 2 up")
@@ -433,7 +429,7 @@ def without_passwords(c, b):
             b.open(f"https://127.0.0.1:{c.port + 3}/")
         with ThreadPoolExecutor() as pool:
             pool.submit(node.request, "POST", "/api/sql", "sql=SELECT pg_sleep(1000)")
-            eventually(lambda: node.call("sessions")["sessions"], "it runs")
+            await_that(lambda: node.call("sessions")["sessions"], "it runs")
             expect(second.stop(seconds=PATIENCE_S) == 0, second.text())
             expect(first.stop(seconds=PATIENCE_S) == 0, first.text())
 
@@ -444,7 +440,7 @@ def bounds(c, b):
     with ThreadPoolExecutor(16) as pool:
         running = [pool.submit(root.call, "sql", sql="SELECT pg_sleep(1000)", run="all") for _ in range(16)]
         try:
-            eventually(lambda: len(query(db, ASLEEP)) == 16, "they run")
+            await_that(lambda: len(query(db, ASLEEP)) == 16, "they run")
             expect_text(root.call("sql", 503, sql="SELECT 1")["message"], "busy with 16 statements")
         finally:
             root.call("stop", run="all")
@@ -460,9 +456,9 @@ def bounds(c, b):
             link.sendall(b"POST /api/login HTTP/1.1\r\nHost: localhost\r\nContent-Length: 99999\r\n\r\n" + b"x" * 20000)
             return status_of_long_call() == 503
 
-        eventually(is_full, "long bodies are refused")
+        await_that(is_full, "long bodies are refused")
         root.call("viewer")
-    eventually(lambda: status_of_long_call() == 200, "long bodies are accepted again")
+    await_that(lambda: status_of_long_call() == 200, "long bodies are accepted again")
 
 
 def work_under_way(c, b):
@@ -529,7 +525,7 @@ def see_move(b, first):
         second.start(PATIENCE_S)
         failpoints.write_text("disk.sync=delay:1000000")
         second.process.send_signal(signal.SIGUSR1)
-        eventually(lambda: "failpoints were read again" in read(f"{second.dir}/log/system.log"), "its disk hangs")
+        await_that(lambda: "failpoints were read again" in read(f"{second.dir}/log/system.log"), "its disk hangs")
         b.click("nav a", "Nodes and shards")
         b.see("#moves", "No replica is moving")
         third.start(PATIENCE_S)
@@ -550,7 +546,7 @@ def dead_node(c, b):
 
 def lost_majority(c, b):
     second = api(c, "root", 2)  # for history_survives()
-    eventually(lambda: any(p["statements"] > 0 for p in second.call("history", node=2)["points"]), "node 2 has written a sample")
+    await_that(lambda: any(p["statements"] > 0 for p in second.call("history", node=2)["points"]), "node 2 has written a sample")
     c.kill(2)
     b.click("aside button", "Log out")
     b.see(".login [role=alert]", "lost its majority")
@@ -593,7 +589,7 @@ def bundle(c, b):
     expect_text(collect("root", code=1), "File exists")
     os.unlink(path)
     c.start(2)
-    eventually(lambda: api(c, "root").call("history")["missing"] == [3], "the nodes are connected")
+    await_that(lambda: api(c, "root").call("history")["missing"] == [3], "the nodes are connected")
     expect_text(collect("root"), "2 of 3 nodes")
 
 
@@ -604,9 +600,9 @@ def history_survives(c, b):
     def starts():
         return [e["time_ms"] for e in node.call("events")["events"] if e["node"] == 2 and "of cluster" in e["text"]]
 
-    times = eventually(starts, "node 2 answers")
+    times = await_that(starts, "node 2 answers")
     expect(len(times) == 2, f"starts of node 2: {times}")
-    points = eventually(lambda: node.call("history", node=2, span_ms=1200000)["points"], "node 2 answers")
+    points = await_that(lambda: node.call("history", node=2, span_ms=1200000)["points"], "node 2 answers")
     expect(any(p["time_ms"] < max(times) and p["statements"] > 0 for p in points), f"nothing from before the restart: {points}")
 
 

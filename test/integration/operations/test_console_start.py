@@ -11,8 +11,8 @@ import sys
 
 from browser import PATIENCE_S
 from cluster import query
-from server import SHERDD, expect, expect_text, run_cases
-from operations.test_console import PASSWORDS, SCHEMA, Api, eventually
+from server import SHERDD, await_that, expect, expect_text, run_cases
+from operations.test_console import PASSWORDS, SCHEMA, Api
 from operations.test_security import Secure, sherd
 
 
@@ -38,7 +38,7 @@ def started(c, node):
                 return "cannot reach" in console(c, node).call("hello")["problem"]["message"]
 
         try:
-            eventually(waits, "it waits for the others")
+            await_that(waits, "it waits for the others")
             yield console(c, node)
         finally:
             server.send_signal(signal.SIGTERM)
@@ -49,30 +49,30 @@ def started(c, node):
 def log_in(client, user):
     """The node serves HTTP before it has read its files."""
     form = {"user": user, "password": PASSWORDS[user]}
-    eventually(lambda: client.request("POST", "/api/login", "user=nobody")[0] == 401, "it judges logins")
+    await_that(lambda: client.request("POST", "/api/login", "user=nobody")[0] == 401, "it judges logins")
     client.token = client.call("login", **form)["token"]
     return client
 
 
 def metadata_leader_dies(c):
     query(c.login(), SCHEMA)
-    leader = eventually(lambda: console(c, 1).login("watcher").call("cluster")["metadata_leader"], "a leader")
+    leader = await_that(lambda: console(c, 1).login("watcher").call("cluster")["metadata_leader"], "a leader")
     other = console(c, leader % 3 + 1).login("watcher")
     c.kill(leader)
-    eventually(lambda: any(e["text"].startswith(f"node {leader} is down") for e in other.call("events")["events"]), "its death")
+    await_that(lambda: any(e["text"].startswith(f"node {leader} is down") for e in other.call("events")["events"]), "its death")
     c.start(leader)
-    eventually(lambda: any(e["text"] == f"node {leader} is up again" for e in other.call("events")["events"]), "its return")
+    await_that(lambda: any(e["text"] == f"node {leader} is up again" for e in other.call("events")["events"]), "its return")
 
 
 def starts_alone(c):
     db = c.login()
     query(db, "CREATE DATABASE private")
     query(db, "REVOKE CONNECT ON DATABASE private FROM PUBLIC; CREATE ROLE marker")
-    eventually(lambda: is_saved(c, 1, "last_logins", "marker") and is_saved(c, 1, "last_map", "never_read"), "node 1 has saved them")
+    await_that(lambda: is_saved(c, 1, "last_logins", "marker") and is_saved(c, 1, "last_map", "never_read"), "node 1 has saved them")
     expect(data_file(c, 1, "last_logins").stat().st_mode & 0o077 == 0, "others can read the verifiers")
     c.kill(1)
     db = c.login(node=2)
-    eventually(lambda: query(db, "SELECT 1"), "nodes 2 and 3 go on")
+    await_that(lambda: query(db, "SELECT 1"), "nodes 2 and 3 go on")
     query(db, "ALTER ROLE watcher PASSWORD 'changed meanwhile'")
     c.kill(2)
     c.kill(3)
@@ -98,7 +98,7 @@ def starts_alone(c):
         expect_text(sherd(*bundle, SHERD_USER="root", SHERD_PASSWORD=PASSWORDS["root"]), "1 of 3 nodes")
 
         c.start(2)
-        eventually(lambda: watcher.call("hello")["is_up"], "node 1 is up")
+        await_that(lambda: watcher.call("hello")["is_up"], "node 1 is up")
         watcher.call("viewer", 401)
         watcher.call("login", 401, user="watcher", password=PASSWORDS["watcher"])
         ann.call("viewer")

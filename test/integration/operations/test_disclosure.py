@@ -8,7 +8,6 @@ import struct
 import sys
 
 from cluster import Cluster, query
-from elections import repeat_after_election
 from server import await_that, expect, expect_text, run_cases
 from operations.test_security import connect, fails, sherd
 
@@ -239,14 +238,14 @@ def salts(c, _):
     fails("password authentication failed", c.login, 1, "nobody")
 
 
-def main(run_case):
+def main():
     with SecureCluster() as c:
         db = c.login(1, "sherd")
         query(db, SCHEMA)
         cases = (policies, by_table_and_role, partitions, later_rights, later_rights_by_detours, snapshots,
                  monitoring_role, dropped_role, revoked_role, masked_columns, salts)
-        return run_cases([(f.__name__, lambda f=f: run_case(f, c, db)) for f in cases])
+        return run_cases([(f.__name__, lambda f=f: f(c, db)) for f in cases])
 
 
 if __name__ == "__main__":
-    sys.exit(repeat_after_election(main))
+    sys.exit(main())

@@ -19,7 +19,7 @@ import grpc
 import psycopg2
 
 from cluster import BIN, Cluster, query
-from server import SHERDD, Failed, Server, expect, expect_text, run_cases
+from server import SHERDD, Failed, Server, await_that, expect, expect_text, run_cases
 
 SHERD = os.path.abspath(os.path.join(BIN, "sherd"))
 HELLO_OF_NODE_2 = b"\x0a\x02\x08\x02"  # the first envelope of a node stream
@@ -49,13 +49,6 @@ def fails(text, fn, *args, **options):
         expect_text(str(e), text)
         return e
     raise Failed(f"no error \"{text}\"")
-
-
-def until(what, fn):
-    end = time.monotonic() + 30
-    while not fn():
-        expect(time.monotonic() < end, f"in vain: {what}")
-        time.sleep(0.02)
 
 
 def make_certs(folder, *roles):
@@ -96,7 +89,7 @@ def reload(pid, log):
         return len(re.findall("SIGHUP: (?:the configuration was read again|the old configuration stays|there is no)", read(log)))
     before = outcomes()
     os.kill(pid, signal.SIGHUP)
-    until("SIGHUP", lambda: outcomes() > before)
+    await_that(lambda: outcomes() > before, "SIGHUP")
 
 
 class Secure(Cluster):
@@ -158,7 +151,7 @@ def direct_tls(c):
     expect(first_answer(["h2", "postgresql"]) == ("postgresql", b"R"), "no request for a password")
     for protocols in (None, ["http/1.1"]):
         expect(first_answer(protocols) == (None, b""), f"a client with the protocols {protocols} is served")
-    until("the log tells why", lambda: 'must name "postgresql" in ALPN' in read(c.log(1)))
+    await_that(lambda: 'must name "postgresql" in ALPN' in read(c.log(1)), "the log tells why")
 
 
 def nodes_are_who_they_say(c):
@@ -170,7 +163,7 @@ def nodes_are_who_they_say(c):
         with context.wrap_socket(socket.create_connection(("127.0.0.1", c.port + 2), 20), server_hostname="localhost") as s:
             if stem:
                 s.sendall(b"sherdrft\1\0" + struct.pack(">QQQ", cluster, 2, 1))
-            until(why, lambda: read(c.log(1)).count(why) > before)
+            await_that(lambda: read(c.log(1)).count(why) > before, why)
     credentials = grpc.ssl_channel_credentials(*(read(f"{c.certs}/{f}").encode() for f in ("ca.crt", "client.sherd.key", "client.sherd.crt")))
     with grpc.secure_channel(f"127.0.0.1:{c.port + 1}", credentials, [("grpc.enable_http_proxy", 0)]) as channel:
         for call in (channel.unary_unary("/sherd.v1.Admin/Join"), channel.unary_unary("/sherd.v1.Node/Identity"),
@@ -210,7 +203,7 @@ def passwords_and_certificates(c):
     fails("not permitted to log in", c.login, "ann", 2, **ann)
     expire(c.certs, "client.ann")
     fails("", c.login, "ann", **ann)
-    until("the log tells why", lambda: "certificate has expired" in read(c.log(1)))
+    await_that(lambda: "certificate has expired" in read(c.log(1)), "the log tells why")
     foreign = make_certs(f"{c.dir}/foreign", "sherd")
     fails("certificate verify failed", c.login, sslrootcert=f"{foreign}/ca.crt")
     fails("", c.login, password="x", **shown(foreign, "client.sherd"))
@@ -253,8 +246,8 @@ def a_new_authority_without_a_restart(c):
     expect_text(sherd("cert", "create-ca", "--dir", c.certs, code=1), "--replace")
     sherd("cert", "create-ca", "--replace", "--dir", c.certs)
     reload(c.pid(1), c.log(1))
-    until("the status tells that the other nodes lack the authority",
-          lambda: "disagree on tls.dir" in c.cli("status", "-p", str(c.port + 1), "--certs", c.certs, check=False).stdout)
+    await_that(lambda: "disagree on tls.dir" in c.cli("status", "-p", str(c.port + 1), "--certs", c.certs, check=False).stdout,
+               "the status tells that the other nodes lack the authority")
     reload_all()
     for what in (("create-client", "sherd"), *(("create-node", n, "127.0.0.1") for n in (1, 2, 3))):
         sherd("cert", *what, "--replace", "--dir", c.certs)
@@ -370,7 +363,7 @@ def revoked_certificates():
             if content != empty:
                 before = read(log).count("certificate revoked")
                 fails("", login, "ann")  # The client may find the connection closed before it reads the alert.
-                until("the log tells why", lambda: read(log).count("certificate revoked") > before)
+                await_that(lambda: read(log).count("certificate revoked") > before, "the log tells why")
         for port in s.ports["grpc"], sdk:
             sherd("sql", "-p", port, "--certs", certs, "-c", "SELECT 1")
             expect_text(sherd("sql", "-p", port, "--certs", certs, "-U", "ann", "-c", "SELECT 1", code=2), "certificate revoked")
@@ -378,7 +371,7 @@ def revoked_certificates():
         context, before = ssl.create_default_context(cafile=f"{certs}/ca.crt"), read(log).count("certificate revoked")
         context.load_cert_chain(*shown(certs, "node.2").values())
         with context.wrap_socket(socket.create_connection(("127.0.0.1", s.ports["raft"]), 20), server_hostname="127.0.0.1"):
-            until("Raft refuses the node", lambda: read(log).count("certificate revoked") > before)
+            await_that(lambda: read(log).count("certificate revoked") > before, "Raft refuses the node")
         credentials = grpc.ssl_channel_credentials(*(read(f"{certs}/{f}").encode() for f in ("ca.crt", "node.2.key", "node.2.crt")))
         with grpc.secure_channel(f"127.0.0.1:{s.ports['grpc']}", credentials, [("grpc.enable_http_proxy", 0)]) as channel:
             for call in (channel.unary_unary("/sherd.v1.Node/Identity").future(b"", timeout=60),
@@ -404,8 +397,8 @@ def nodes_with_a_list_reach_each_other(c):
         del os.environ["SHERDD_TLS_CRL_FILE"]
     expect(query(c.login(node=2), "SELECT k FROM t") == [(7,)], "other rows")
     expect_text(sherd("sql", "-p", c.sql_port(2) + 1, "--certs", c.certs, "-U", "gone", "-c", "SELECT 1", code=2), "certificate revoked")
-    until("the status tells that the other nodes lack the list",
-          lambda: "disagree on tls.crl_file" in c.cli("status", "-p", str(c.port + 1), "--certs", c.certs, check=False).stdout)
+    await_that(lambda: "disagree on tls.crl_file" in c.cli("status", "-p", str(c.port + 1), "--certs", c.certs, check=False).stdout,
+               "the status tells that the other nodes lack the list")
 
 
 def a_revoked_node_loses_its_links(c):
@@ -414,7 +407,7 @@ def a_revoked_node_loses_its_links(c):
     revoke(c.certs, "node.1", "node.3")
     reload(c.pid(2), c.log(2))
     for link in r"TLS with \S+", r"node \d":  # Raft and gRPC
-        until(link, lambda: re.search(link + ": certificate verification failed: certificate revoked", read(c.log(2))[before:]))
+        await_that(lambda: re.search(link + ": certificate verification failed: certificate revoked", read(c.log(2))[before:]), link)
     revoke(c.certs)
     reload(c.pid(2), c.log(2))
 

@@ -9,7 +9,6 @@ from concurrent.futures import ThreadPoolExecutor
 import psycopg2
 
 from cluster import Cluster, query
-from elections import repeat_after_election
 from operations.test_backup import one, refused
 from server import Server, await_that, expect, expect_text, run_cases
 
@@ -36,7 +35,8 @@ def behind(c, holder, taken, waiter, sql):
         query(holder, "SELECT")  # A silent client would lose its reservations.
         return one(control, f"SELECT pg_isolation_test_session_is_blocked({waiter.get_backend_pid()}, ARRAY[{holder.get_backend_pid()}])")
     await_that(is_blocked, f"{sql} waits")
-    query(holder, f"SELECT pg_sleep({DELAY_MS / 1000})")
+    for _ in range(10):  # A stall of the holder's node can count as a round trip. It takes only one of these steps from the delay.
+        query(holder, f"SELECT pg_sleep({DELAY_MS / 10 / 1000})")
     query(holder, "COMMIT")
     return done.result()
 
@@ -48,12 +48,9 @@ def locks(c):
              ("SELECT pg_advisory_xact_lock(1)", "SELECT pg_advisory_xact_lock(1) AS {}")]
     for node in 1, 2:
         for i, (taken, sql) in enumerate(waits):
-            # A schema change polls the holder's node. While that node stalls, the time counts as a round trip.
-            for name in (f"waiter_{node}_{i}_{attempt}" for attempt in range(5 if "ALTER" in sql else 1)):
-                behind(c, holder, taken, c.connect(node), sql.format(name))
-                row = parts(holder, name)
-                if row["round_trip_ms"] + row["cpu_queue_ms"] < DELAY_MS / 4 or row["lock_ms"] >= DELAY_MS / 2:
-                    break
+            name = f"waiter_{node}_{i}"
+            behind(c, holder, taken, c.connect(node), sql.format(name))
+            row = parts(holder, name)
             expect(row["lock_ms"] >= DELAY_MS / 2 and row["blocker_pid"] == holder.get_backend_pid(), str(row))
 
 
@@ -146,7 +143,7 @@ def failures_in_the_log(c):
 CASES = (locks, reservation, explained_with_retry, round_trips_and_commit, running_and_disk, admission, slow_client, failures_in_the_log)
 
 
-def main(run_case):
+def main():
     with Cluster() as cluster:
         cluster.cli("shard", "balance", "off", "-p", str(cluster.port + 1))  # Two cases name the leader.
         query(cluster.connect(), """CREATE TABLE t (id int PRIMARY KEY, n int UNIQUE); INSERT INTO t VALUES (1, 0);
@@ -156,8 +153,8 @@ def main(run_case):
         await_that(lambda: len(query(conn, shards)) == 4, "each bucket has its shard", 120)
         query(conn, "TABLE wide")  # It waits for their leaders.
         chosen = [case for case in CASES if case.__name__ in sys.argv] or CASES
-        return run_cases([(case.__name__, lambda case=case: run_case(case, cluster)) for case in chosen])
+        return run_cases([(case.__name__, lambda case=case: case(cluster)) for case in chosen])
 
 
 if __name__ == "__main__":
-    sys.exit(repeat_after_election(main))
+    sys.exit(main())

@@ -62,7 +62,7 @@ class World:
             expect(got == expected, f"{what}\ngives {got!s:.600}\ninstead of {expected!s:.600}")
             return self.pages() > before
         before = self.pages()
-        await_that(attempt, f"another loop evaluates a page of: {what}", 30)
+        await_that(attempt, f"another loop evaluates a page of: {what}")
 
     def same(self, *statements):
         def run(wire):

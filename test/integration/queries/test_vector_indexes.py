@@ -18,7 +18,7 @@ import psycopg2
 from cluster import Cluster, query
 from postgres import PG
 from server import await_that, expect, run_cases
-from nodes.test_rescue import Nodes
+from servers import Servers
 
 DIMS, ROWS = 9, 1500
 CENTERS = [[rng.gauss(0, 1) for _ in range(DIMS)] for rng in map(random.Random, range(30))]
@@ -318,7 +318,7 @@ def splits_and_copies(c):
 def moves():
     """The shard with the index comes to node 4, which takes the place of node 3 and has read no centroids before."""
     with contextlib.ExitStack() as stack:
-        nodes, rng = Nodes(stack, 3), random.Random(10)
+        nodes, rng = stack.enter_context(Servers(3)), random.Random(10)
         nodes.says("shard balance off", 0)
         conn = nodes.connect(1)
         query(conn, "CREATE EXTENSION vector")

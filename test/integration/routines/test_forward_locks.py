@@ -7,7 +7,6 @@ import signal
 import sys
 
 from cluster import Cluster
-from elections import repeat_after_election
 from server import await_that, expect, run_cases
 from test_forward import forwarded
 from wire import Wire, fields, row
@@ -196,7 +195,7 @@ def death_of_the_guest_keeps_the_order(cluster):
         expect(locker.rows("SELECT count(*) - 1 FROM entry") == [(before,)], "the call has not counted once")
 
 
-def main(run_case):
+def main():
     os.environ.update(SHERDD_SQL_CONNECTIONS_MAX=str(CONNECTIONS), SHERDD_NODE_MEMORY_MB="512", SHERDD_SQL_SESSION_MEMORY_MB="400")
     cases = (full_node_declines, conflicts_in_all_modes, locks_come_back, deadlock_is_found, cancel_releases,
              declined_run_leaves_no_row_lock, declined_run_hands_back_values, large_run_goes_home, death_of_the_home_releases,
@@ -205,8 +204,8 @@ def main(run_case):
         cluster.cli("shard", "balance", "off", "-p", str(cluster.sql_port(1) + 1))
         with session(cluster, HOME) as wire:
             wire.rows(SCHEMA)
-        return run_cases([(case.__name__, lambda case=case: run_case(case, cluster)) for case in cases])
+        return run_cases([(case.__name__, lambda case=case: case(cluster)) for case in cases])
 
 
 if __name__ == "__main__":
-    sys.exit(repeat_after_election(main))
+    sys.exit(main())

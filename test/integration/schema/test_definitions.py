@@ -6,12 +6,11 @@ import re
 import subprocess
 import sys
 import tarfile
-import time
 
 import psycopg2
 
 from cluster import Cluster, query
-from server import expect, run_cases
+from server import await_that, expect, run_cases
 
 STORED = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "compat", "definitions", "one-node.tar.xz")
 
@@ -52,11 +51,8 @@ def stored_text(conn, view):
 
 def wait_for_conversion(conn):
     """The pass takes the tables first and the domain last."""
-    end = time.monotonic() + 60
     depends = "SELECT count(*) FROM pg_depend WHERE objid = 'kind'::regtype AND refobjid = 'colour'::regtype"
-    while query(conn, depends) != [(1,)]:
-        expect(time.monotonic() < end, "the definitions were not converted")
-        time.sleep(0.05)
+    await_that(lambda: query(conn, depends) == [(1,)], "the definitions are converted")
 
 
 def check_policy(conn, table):

@@ -15,7 +15,7 @@ import time
 import psycopg2
 
 from cluster import Cluster, query
-from server import metric
+from server import await_that, metric
 from stopwatch import Stopwatch
 from wire import Wire, fields, row
 
@@ -37,16 +37,6 @@ def state_of(fn):
         return None
     except psycopg2.Error as e:
         return e.pgcode or "lost"
-
-
-def wait_for(what, fn, seconds=40):
-    end = time.monotonic() + seconds
-    while not fn():
-        if time.monotonic() > end:
-            check(what, False, "did not happen in time")
-            return False
-        time.sleep(0.02)
-    return True
 
 
 def waits(conn):
@@ -118,27 +108,19 @@ def atomic(c):
         query(a, "BEGIN")
         check(f"{statement} in a block", state_of(lambda s=statement: query(a, s)) == "25001")
         query(a, "ROLLBACK")
-    wait_for("no job is left", lambda: query(a, "SELECT count(*) FROM pg_catalog.sherd_jobs WHERE kind = 'schema'") == [(0,)])
+    await_that(lambda: query(a, "SELECT count(*) FROM pg_catalog.sherd_jobs WHERE kind = 'schema'") == [(0,)], "no job is left")
 
 
 def large(c):
     """A restore in one transaction: more rows in new tables than could be prepared; and its end in between."""
     a = c.connect(1)
-
-    def restore(end):
+    for end in ("ROLLBACK", "COMMIT"):
         query(a, "BEGIN")
         query(a, "CREATE TABLE big (id int, n int, pad text)")
         query(a, "INSERT INTO big SELECT g, g, repeat('x', 8000) FROM generate_series(1, 2200) g")
         query(a, "ALTER TABLE big ADD PRIMARY KEY (id)")
         query(a, "CREATE INDEX big_n ON big (n)")
         query(a, end)
-    for end in ("ROLLBACK", "COMMIT"):
-        for tries in range(6):  # a leader may be lost on a loaded machine: the client runs it again
-            state = state_of(lambda: restore(end))
-            if state is None:
-                break
-            query(a, "ROLLBACK")
-            check("a restore", state == "40001" and tries < 5, state)
     check("large", query(a, "SELECT count(*), sum(id) FROM big") == [(2200, 2421100)])
     check("by index", query(a, "SELECT count(*) FROM big WHERE n > 0") == [(2200,)])
     query(a, "DROP TABLE big")
@@ -168,7 +150,7 @@ def locked(c):
             ("change", "ALTER TABLE busy ADD COLUMN x" + end.lower() + " int", 3))]
         for t in threads:
             t.start()
-        wait_for("others wait", lambda: done or waits(b) == 4)
+        await_that(lambda: done or waits(b) == 4, "others wait")
         check("others wait", not done, str(done))
         at = time.monotonic()
         query(a, end)
@@ -196,7 +178,7 @@ def locked(c):
     done = {}
     t = threading.Thread(target=lambda: done.update(rows=copy(b, "COPY busy (id) FROM STDIN", "900\n901\n")))
     t.start()
-    wait_for("COPY waits", lambda: waits(a) == 1)
+    await_that(lambda: waits(a) == 1, "COPY waits")
     query(a, "COMMIT")
     t.join(30)
     check("COPY goes on", query(b, "SELECT count(*) FROM busy WHERE id >= 900 AND y IS NULL") == [(2,)])
@@ -267,11 +249,11 @@ def users(c):
             query(user, use)
             changer = c.connect(1 + n % 2)
             altering = Started(changer, change)
-            wait_for(f"{change} waits for {use}", lambda: waits(a if user is not a else b) == 1)
+            await_that(lambda: waits(a if user is not a else b) == 1, f"{change} waits for {use}")
             check(f"{change} waits", altering.is_running())
             if n == 0:
                 late = Started(c.connect(3), "SELECT * FROM used WHERE id = 1")
-                wait_for("who comes later waits", lambda: waits(a) == 2)
+                await_that(lambda: waits(a) == 2, "who comes later waits")
                 query(user, "UPDATE used SET v = v + 1 WHERE id = 2")  # who was there goes on
                 check("the same table still", query(user, "SELECT * FROM used WHERE id = 2") == [(2, 1)])
             if change.startswith("CREATE INDEX"):  # beside all others
@@ -289,7 +271,7 @@ def users(c):
             query(b, f"BEGIN ISOLATION LEVEL {level}")
             query(b, f"INSERT INTO apart VALUES ({ord(level[0]) * 1000 + ord(end[0])})")
             late = Started(b, "SELECT count(*) FROM middle")
-            wait_for("the statement waits", lambda: waits(d) == 1)
+            await_that(lambda: waits(d) == 1, "the statement waits")
             query(a, end)
             check("it goes on", late.done() is None, str(late.state))
             query(b, "COMMIT")
@@ -320,7 +302,7 @@ def users(c):
         query(b, "UPDATE used SET v = v + 1 WHERE id = 77")
         for change in ("ALTER TABLE used ADD COLUMN never int", "DROP TABLE used CASCADE"):
             check(f"{change}: lock_timeout", state_of(lambda s=change: query(a, s)) == "55P03")
-        wait_for("it is taken back", lambda: query(d, "SELECT count(*) FROM sherd_jobs WHERE kind = 'schema'") == [(0,)])
+        await_that(lambda: query(d, "SELECT count(*) FROM sherd_jobs WHERE kind = 'schema'") == [(0,)], "it is taken back")
         query(b, "UPDATE used SET v = v + 1 WHERE id = 77")
         check(f"the writer goes on ({level})", state_of(lambda: query(b, "COMMIT")) is None)
     check("all of it", query(d, "SELECT v FROM used WHERE id = 77") == [(9,)])
@@ -331,7 +313,7 @@ def users(c):
     query(b, "BEGIN")
     query(b, "SELECT * FROM used")
     altering = Started(a, "ALTER TABLE used DROP COLUMN z")
-    wait_for("it waits for the reader", lambda: waits(d) == 1)
+    await_that(lambda: waits(d) == 1, "it waits for the reader")
     clock = Stopwatch()
     state = state_of(lambda: query(b, "SELECT * FROM top"))
     query(b, "ROLLBACK")
@@ -406,7 +388,7 @@ def deadlocks(c):
     query(holder, "ALTER TABLE held ADD COLUMN n int")
     long = threading.Thread(target=query, args=(waiter, "SELECT * FROM held"))
     long.start()
-    wait_for("the long wait", lambda: waits(a) == 1)
+    await_that(lambda: waits(a) == 1, "the long wait")
     took, clock = [], Stopwatch()
     for level in ("SERIALIZABLE", "READ COMMITTED"):
         for what, n1, n2, first1, first2, then1, then2 in DEADLOCKS:
@@ -424,7 +406,7 @@ def deadlocks(c):
                 query(conn, "ROLLBACK")
             threads = [threading.Thread(target=run, args=(i,)) for i in (0, 1)]
             threads[0].start()
-            wait_for(f"{what}: the first waits", lambda: query(a, "SELECT count(*) FROM sherd_lock_waits")[0][0] >= 2)
+            await_that(lambda: query(a, "SELECT count(*) FROM sherd_lock_waits")[0][0] >= 2, f"{what}: the first waits")
             threads[1].start()
             for t in threads:
                 t.join(90)
@@ -444,10 +426,10 @@ def deadlocks(c):
     ended = {}
     t = threading.Thread(target=lambda: ended.update(state=state_of(lambda: query(x, "SELECT * FROM d1, d2"))))
     t.start()
-    wait_for("it waits for the other", lambda: waits(a) == 2)
+    await_that(lambda: waits(a) == 2, "it waits for the other")
     # One search may have begun before it; of the next ones each has seen it.
     searches = searches_done(c)
-    wait_for("searches for deadlocks", lambda: searches_done(c) >= searches + 3)
+    await_that(lambda: searches_done(c) >= searches + 3, "searches for deadlocks")
     check("no deadlock with itself", not ended, str(ended))
     query(y, "ROLLBACK")
     t.join(30)
@@ -667,7 +649,7 @@ def set_failpoints(c, node, text):
     with open(os.environ["SHERD_FAILPOINT"][1:], "w") as f:
         f.write(text)
     os.kill(c.pid(node), signal.SIGUSR1)
-    wait_for("the failpoints are read", lambda: times_read() > before)
+    await_that(lambda: times_read() > before, "the failpoints are read")
 
 
 def shadows(c):
@@ -755,14 +737,14 @@ def alone(c):
     keys = metric(c.port + 3, "sherd_meta_keys")
     os.kill(c.pid(paused), signal.SIGSTOP)
     change.start()
-    wait_for("the announcement", lambda: not change.is_alive() or metric(c.port + 3, "sherd_meta_keys") > keys)
+    await_that(lambda: not change.is_alive() or metric(c.port + 3, "sherd_meta_keys") > keys, "the announcement")
     os.kill(c.pid(other), signal.SIGSTOP)
 
     def has_no_leader():
         leads = metric(c.port + 3, "sherd_meta_leader")
         check("a constant", state_of(lambda: query(a, "SELECT 1")) is None)
         return not leads
-    wait_for("node 1 leads the metadata group no more", has_no_leader)
+    await_that(has_no_leader, "node 1 leads the metadata group no more")
     c.kill(2)
     c.kill(3)
     names = "SELECT '{" + ",".join(["public"] * 100) + "}'::regnamespace[]"
@@ -909,7 +891,7 @@ def crash(c, restart, point, statements, may_commit):
         check(f"{what}: read", query(a, "SELECT count(*) FROM t") == [(3001,)])
     freed = time.monotonic()
     jobs = "SELECT count(*) FROM sherd_jobs WHERE kind IN ('schema', 'reshard')"
-    wait_for(f"{what}: the job ends", lambda: query(a, jobs) == [(0,)])
+    await_that(lambda: query(a, jobs) == [(0,)], f"{what}: the job ends")
     ended = time.monotonic()
     if not dropped:
         same, detail = index_equals_table(a, "t", "k")

@@ -2,9 +2,8 @@
 """Schema changes of many tables at once, and of tables with more rows than a transaction may write."""
 import pathlib
 import sys
-import time
 
-from server import Server, expect, run_cases
+from server import Server, await_that, expect, run_cases
 from limits.test_survival import run, sqlstate
 
 
@@ -96,10 +95,7 @@ def disk_comes_back():
         full = state_mb()
         expect(full > 1, f"only {full:.1f} MB have reached the disk")
         run(conn, "DROP TABLE big")
-        end = time.monotonic() + 120
-        while state_mb() > full * 0.4:
-            expect(time.monotonic() < end, f"{state_mb():.1f} of {full:.1f} MB are left")
-            time.sleep(0.1)
+        await_that(lambda: state_mb() <= full * 0.4, lambda: f"space is freed: {state_mb():.1f} of {full:.1f} MB are left", 120)
         return f"{state_mb():.1f} of {full:.1f} MB are left"
 
 

@@ -440,7 +440,7 @@ def index_warns_after_lock_timeout(cluster):
         query(writer, "SELECT pg_sleep(0.1); COMMIT")
         answer = builder.until(b"Z")
         return (b"C", b"CREATE INDEX\0") in answer and any(kind == b"N" and "lock_timeout" in fields(body)["M"] for kind, body in answer)
-    await_that(one_round, "a build succeeds with a warning", 30)
+    await_that(one_round, "a build succeeds with a warning")
     builder.close()
 
 

@@ -5,10 +5,10 @@ import io
 import random
 import re
 import sys
-import time
 from concurrent.futures import ThreadPoolExecutor
 
 from cluster import Cluster, query
+from waiting import await_that
 from schema.test_schema import check, failures, state_of
 
 SPREAD = "WITH (sharding = 'hash', shards = 2)"
@@ -124,10 +124,8 @@ def rewrite(a, b, gate, pool, end, after):
     """The rewrite stands still at an advisory lock that gate has."""
     query(gate, "SELECT pg_advisory_lock(7)")
     change = pool.submit(query, a, "BEGIN; ALTER TABLE w ALTER v TYPE text USING concat(v, pg_advisory_xact_lock(7), '!')")
-    deadline = time.monotonic() + 30
-    while not query(b, "SELECT 1 FROM pg_locks WHERE locktype = 'advisory' AND NOT granted"):
-        assert time.monotonic() < deadline and not change.done(), change.exception(0)
-        time.sleep(0.02)
+    await_that(lambda: change.done() or query(b, "SELECT 1 FROM pg_locks WHERE locktype = 'advisory' AND NOT granted"), "the change waits")
+    assert not change.done(), change.exception(0)
     check("a reader goes on", query(b, "SELECT v FROM w") == [(5,)])
     query(b, "SET lock_timeout = '200ms'")
     for write in (lambda: query(b, "UPDATE w SET v = 6"), lambda: copy(b, "w", ["2\t2"])):

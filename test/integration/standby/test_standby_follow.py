@@ -19,11 +19,12 @@ import psycopg2
 
 from cluster import BIN, Cluster, query
 from nodes.test_disk_faults import Disk, why_no_disks
-from nodes.test_rescue import Nodes, rescue_metadata
+from nodes.test_rescue import rescue_metadata
 from operations import test_backup
 from operations.test_backup import dump, refused, same
 from schema.test_schema_dump import SCHEMA, load
 from server import Server, await_that, expect, expect_text, run_cases
+from servers import Servers
 from sites import Link, Pair, contents, one, status
 
 ACCOUNTS = """CREATE TABLE account (id int PRIMARY KEY, balance int, note text) WITH (sharding = 'hash', shards = 4);
@@ -244,7 +245,7 @@ def lost_hold():
         p.link.cut()
         query(p.a, "DELETE FROM account WHERE id % 100 = 0; UPDATE account SET balance = 1 WHERE id = 1; DROP TABLE gone")
         query(p.a, "CREATE TABLE come AS SELECT 1 AS a")
-        await_that(lambda: status(p.a)["error"], "the primary gives the hold up", 60)
+        await_that(lambda: status(p.a)["error"], "the primary gives the hold up")
         expect(one(p.b, "SELECT count(*) FROM gone") == 100, "the old mark is not readable")
         p.link.mend()
         same_dumps(p, "sherd")
@@ -300,7 +301,7 @@ def large_catalog():
         p.link.mend()
         seen = set()
         count = "SELECT count(*) FROM pg_tables WHERE schemaname = 'public'"
-        await_that(lambda: seen.add(one(p.b, count)) or 40 in seen, "the tables are there", 60)
+        await_that(lambda: seen.add(one(p.b, count)) or 40 in seen, "the tables are there")
         expect(seen <= {0, 40}, f"readers have seen {seen} tables")
         same_dumps(p, "sherd")
 
@@ -324,7 +325,7 @@ def statistics_in_regions():
             query(p.a, "ANALYZE")
         p.catch_up()
         query(p.a, "ALTER TABLE free SET (regions = 'eu')")
-        await_that(lambda: not with_values(), "a later rule removes the values", 60)
+        await_that(lambda: not with_values(), "a later rule removes the values")
 
 
 def regions():
@@ -432,7 +433,7 @@ def own_writes():
         a, first = primary.start().connect(), standby.connect()
         query(a, "CREATE TABLE t AS SELECT 0 n")
         query(first, f"CREATE STANDBY 'host=127.0.0.1 port={primary.ports['sql']} user=sherd'")
-        await_that(lambda: one(first, "SELECT sherd_snapshot()"), "the first copy has ended", 60)
+        await_that(lambda: one(first, "SELECT sherd_snapshot()"), "the first copy has ended")
         for n in range(1, 13):
             node = 2 + n % 2
             with contextlib.closing(standby.connect(node)) as other:
@@ -441,7 +442,7 @@ def own_writes():
                 position, pid = one(a, "SELECT pg_current_wal_lsn()"), standby.pid(node)
                 os.kill(pid, signal.SIGSTOP)
                 try:
-                    await_that(lambda at=position: one(first, "SELECT pg_last_wal_replay_lsn() >= %s", (at,)), "the write has arrived", 60)
+                    await_that(lambda at=position: one(first, "SELECT pg_last_wal_replay_lsn() >= %s", (at,)), "the write has arrived")
                 finally:
                     threading.Timer(0.02, os.kill, (pid, signal.SIGCONT)).start()
                 expect(one(other, "SELECT n FROM t") == n, f"node {node} has gone back in time")
@@ -450,7 +451,7 @@ def own_writes():
 def rescued_primary():
     """The standby keeps the commits that the rescue has lost, until the operator orders a comparison."""
     with contextlib.ExitStack() as stack:
-        c, standby = Nodes(stack, 3), stack.enter_context(Server()).start()
+        c, standby = stack.enter_context(Servers(3)), stack.enter_context(Server()).start()
         query(c.connect(1), "CREATE TABLE t AS SELECT 1 AS id")
         b = standby.connect()
         query(b, f"CREATE STANDBY 'host=127.0.0.1,127.0.0.1 port={c[1].ports['sql']},{c[2].ports['sql']} user=sherd'")
@@ -458,25 +459,25 @@ def rescued_primary():
         c.await_equal()
         c.kill(1)
         query(c.connect(2), "INSERT INTO t VALUES (2)")
-        await_that(lambda: one(b, "SELECT count(*) FROM t") == 2, "the standby has the row", 60)
+        await_that(lambda: one(b, "SELECT count(*) FROM t") == 2, "the standby has the row")
         c.kill(2, 3)
         rescue_metadata(c[1], 0, "ONLY member")
         c.start(1)
         c.says("rescue --lost 2,3 --cluster one --accept-loss", 0)
-        await_that(lambda: status(b)["state"] == "stopped", "the standby stops", 60)
+        await_that(lambda: status(b)["state"] == "stopped", "the standby stops")
         expect(one(b, "SELECT count(*) FROM t") == 2, "the standby has given up the lost row")
         query(b, "ALTER STANDBY COMPARE")
-        await_that(lambda: query(b, "SELECT * FROM t") == [(1,)], "the standby equals the primary", 60)
+        await_that(lambda: query(b, "SELECT * FROM t") == [(1,)], "the standby equals the primary")
 
 
 def promote_after_rescue(stack, is_primary_rescued):
     """One site loses row 2 in the rescue of a shard. Returns connections to the old primary, which is replaced, and to the new one."""
-    c, single = Nodes(stack, 1, {"cluster.replace_after": "1s"}), stack.enter_context(Server()).start()
+    c, single = stack.enter_context(Servers(1, {"cluster.replace_after": "1s"})), stack.enter_context(Server()).start()
     primary, standby = (c[1], single) if is_primary_rescued else (single, c[1])
     a, b = primary.connect(), standby.connect()
     query(a, "CREATE TABLE t AS SELECT 1 AS id")
     query(b, f"CREATE STANDBY 'host=127.0.0.1 port={primary.ports['sql']} user=sherd'")
-    await_that(lambda: status(b)["visible_ts"], "the first copy is complete", 60)
+    await_that(lambda: status(b)["visible_ts"], "the first copy is complete")
     for n in 2, 3:
         c.join(n, {"node.roles": "[shard]"})
     c.await_status(lambda s: [r["learner"] for r in s["shards"][0]["replicas"]] == [False] * 3, "three copies")
@@ -485,14 +486,14 @@ def promote_after_rescue(stack, is_primary_rescued):
     c.await_status(lambda s: sorted(r["node"] for r in s["shards"][0]["replicas"]) == [2, 3, 4], "the shard has left node 1")
     c.kill(2)
     query(a, "INSERT INTO t VALUES (2)")
-    await_that(lambda: one(b, "SELECT count(*) FROM t") == 2, "the standby has the row", 60)
+    await_that(lambda: one(b, "SELECT count(*) FROM t") == 2, "the standby has the row")
     c.kill(3, 4)
     c.start(2)
     c.await_status(lambda s: min(n["silent_ms"] for n in s["nodes"][2:]) > 11000, "they are silent for long enough")
     c.says("rescue --lost 3,4 --cluster one --accept-loss", 0)
-    await_that(lambda: status(b)["state"] == "stopped", "the standby stops", 60)
+    await_that(lambda: status(b)["state"] == "stopped", "the standby stops")
     query(b, "ALTER STANDBY PROMOTE WITH (accept_loss = true)")
-    await_that(lambda: status(b)["state"] == "feeding", "the old primary has yielded", 60)
+    await_that(lambda: status(b)["state"] == "feeding", "the old primary has yielded")
     return primary.connect(), b
 
 
@@ -514,7 +515,7 @@ def rejoin_to_rescued():
         state = await_that(lambda: {status(a)["state"]} & {"stopped", "following"}, "the first round has ended", 60)
         expect(state == {"stopped"}, f"it follows with the rows {query(a, 'TABLE t')}, and the primary has {query(b, 'TABLE t')}")
         query(a, "ALTER STANDBY COMPARE")
-        await_that(lambda: query(a, "TABLE t") == query(b, "TABLE t"), "the standby equals the primary", 60)
+        await_that(lambda: query(a, "TABLE t") == query(b, "TABLE t"), "the standby equals the primary")
 
 
 def older_primary():
@@ -653,7 +654,7 @@ def short_history():
         await_that(is_collected, "the old rows are collected", 200)
         query(p.b, f"ALTER STANDBY PROMOTE WITH (at = '{before}')")
         with contextlib.closing(p.primary.connect()) as a:
-            await_that(lambda: status(a)["state"] == "replaced", "the primary has yielded", 60)
+            await_that(lambda: status(a)["state"] == "replaced", "the primary has yielded")
             same(query(a, "SELECT relation::text, change FROM sherd_lost_rows() ORDER BY 1"),
                  [("jobs", "collected"), ("t", "delete")])
             refused(a, "ALTER STANDBY REJOIN WITH (discard = true)", "72000", 'table "jobs"')

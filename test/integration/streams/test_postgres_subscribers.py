@@ -6,6 +6,7 @@ had a half of a transfer.
 usage: test_postgres_subscribers.py [--long]    --long adds PostgreSQL 17, kills each node, and does not slow the writers down
 """
 import contextlib
+import pathlib
 import random
 import sys
 import threading
@@ -80,23 +81,20 @@ class Subscriber:
         source = f"host=127.0.0.1,127.0.0.1,127.0.0.1 port={ports} user={user} dbname=sherd"
         query(self.conn, f"CREATE SUBSCRIPTION {self.name} CONNECTION '{source}' PUBLICATION shop WITH ({options})")
 
-    def await_that(self, condition, what):
-        try:
-            await_that(condition, f"{self.name}: {what}", 120)
-        except Exception:
-            with open(f"{self.postgres.dir}/log") as log:
-                print(log.read()[-3000:])
-            raise
+    def with_log(self, what):
+        """Describes a wait for await_that(), with the end of PostgreSQL's log."""
+        return lambda: f"{self.name}: {what}\n" + pathlib.Path(self.postgres.dir, "log").read_text()[-3000:]
 
     def await_copy(self):
-        self.await_that(lambda: not query(self.conn, "SELECT 1 FROM pg_subscription_rel WHERE srsubstate <> 'r'"), "the tables are copied")
+        await_that(lambda: not query(self.conn, "SELECT 1 FROM pg_subscription_rel WHERE srsubstate <> 'r'"),
+                   self.with_log("the tables are copied"), 120)
 
     def await_position(self, lsn):
         def has_arrived():
             expect(query(self.conn, "SELECT sum(balance), count(*) FROM accounts") == [(0, ACCOUNTS)], "half a transaction is there")
             return query(self.conn, "SELECT 1 FROM pg_stat_subscription WHERE relid IS NULL AND received_lsn >= %s", (lsn,))
 
-        self.await_that(has_arrived, "it follows")
+        await_that(has_arrived, self.with_log("it follows"), 120)
 
 
 def await_all(conn, subscribers):
@@ -153,7 +151,7 @@ def main():
         await_all(conn, subscribers)
         for s in subscribers:
             for at_source, at_subscriber in CONTENTS:
-                s.await_that(lambda: query(s.conn, at_subscriber) == query(conn, at_source), f"equal rows of {at_source}")
+                await_that(lambda: query(s.conn, at_subscriber) == query(conn, at_source), s.with_log(f"equal rows of {at_source}"), 120)
             query(s.conn, f"DROP SUBSCRIPTION {s.name}")
         expect(not query(conn, "SELECT 1 FROM pg_replication_slots"), "a slot is left")
     print(f"ok: {sum(load.commits for load in loads)} transactions reached PostgreSQL {majors}")

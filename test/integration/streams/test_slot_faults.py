@@ -8,7 +8,6 @@ import re
 import signal
 import sys
 import threading
-import time
 
 import psycopg2
 import psycopg2.extras
@@ -71,11 +70,8 @@ class Consumer:
     def passes(self, writers):
         """Until it has a transaction of each writer that is newer than this call."""
         marks = {w.node: w.acknowledged + 2 for w in writers}
-        end = time.monotonic() + PATIENCE_S
-        while any(self.rows["ticket"][node][1] < mark for node, mark in marks.items()):
-            expect(time.monotonic() < end, f"the consumer has {self.rows['ticket']}, and waits for {marks}")
-            time.sleep(0.1)
-            self.poll()
+        await_that(lambda: self.poll() or all(self.rows["ticket"][node][1] >= mark for node, mark in marks.items()),
+                   lambda: f"the consumer gets from {self.rows['ticket']} to {marks}", PATIENCE_S, interval=0.1)
 
 
 def shard_of(db, table):

@@ -9,6 +9,7 @@ import time
 import psycopg2
 
 from cluster import Cluster, query
+from waiting import await_that
 
 LEASE = 10  # seconds: meta_advisory_times
 
@@ -130,10 +131,7 @@ def deadlock_through_the_queue(cluster):
 
     start(c, "lock(31)")
     start(d, "lock(32)")
-    deadline = time.monotonic() + 30
-    while one(watcher, "SELECT pg_try_advisory_xact_lock_shared(31) OR pg_try_advisory_xact_lock_shared(32)"):
-        assert time.monotonic() < deadline
-        time.sleep(0.02)
+    await_that(lambda: not one(watcher, "SELECT pg_try_advisory_xact_lock_shared(31) OR pg_try_advisory_xact_lock_shared(32)"), "both wait")
     start(a, "lock_shared(32)")
     start(b, "lock_shared(31)")
     for t in threads:

@@ -7,13 +7,14 @@ import psycopg2
 
 from cluster import query
 from server import await_that, expect
+from servers import Servers
 from nodes.test_merge import split
-from nodes.test_rescue import Nodes, run
+from nodes.test_rescue import run
 
 
 def short_past(stack):
     backups = stack.enter_context(tempfile.TemporaryDirectory(prefix="sherd-test-"))
-    c = Nodes(stack, 1, {"backup.directories": f"[{backups}]"})
+    c = stack.enter_context(Servers(1, {"backup.directories": f"[{backups}]"}))
     conn, past, held = c.connect(1), c.connect(1), c.connect(1)
     for table, clause in (("jobs", "WITH (gc_ttl = 5, autovacuum_enabled = off)"), ("kept", "")):
         query(conn, f"CREATE TABLE {table} (id int PRIMARY KEY, v int) {clause}")
@@ -26,7 +27,7 @@ def short_past(stack):
     query(held, "BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT sherd_snapshot()")
     query(conn, "DELETE FROM jobs")
     # The first watermark is held by the open transaction, and the next would be half a minute later.
-    await_that(lambda: query(held, "SELECT clock_timestamp() - now() > '7s'") == [(True,)], "gc_ttl passes", 60)
+    await_that(lambda: query(held, "SELECT clock_timestamp() - now() > '7s'") == [(True,)], "gc_ttl passes")
     query(conn, "INSERT INTO kept VALUES (2, 2)")
     split(c, 2, "table jobs (0)")
     split(c, 3, "table jobs (5)")

@@ -22,6 +22,7 @@ import grpc
 
 from cluster import Cluster
 from transactions.interrupted_cases import CATALOG, REACHES, SCHEMA, Case, generate, refill
+from waiting import Failed, await_that
 from wire import Lost, Wire, fields, row
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "clients"))
@@ -31,10 +32,6 @@ ERRORS = {"cancel": {"57014"}, "timeout": {"57014", "25P04"}, "memory": {"53200"
 PATIENCE_S = 30
 SYNC = (b"S", b"")
 Answer = collections.namedtuple("Answer", "error results")  # The SQLSTATE or None, and the sorted rows and tags.
-
-
-class Wrong(Exception):
-    pass
 
 
 def query(sql):
@@ -80,7 +77,7 @@ class WireClient:
             self.is_in_block = message[1] != b"I"
         except (Lost, ConnectionResetError):
             if error is None:
-                raise Wrong("the connection has ended without an error") from None
+                raise Failed("the connection has ended without an error") from None
         return Answer(error, sorted(results))
 
     def run(self, sql):
@@ -90,7 +87,7 @@ class WireClient:
     def request(self, first=None):
         self.wire.send(*([query(first)] if first else []), *self.messages)
         if first and (error := self.answer().error):
-            raise Wrong(f"{first}: {error}")
+            raise Failed(f"{first}: {error}")
         return self.answer()
 
     def close(self):
@@ -131,7 +128,7 @@ class GrpcClient:
 
     def request(self, first=None):
         if first and (error := self.run(first).error):
-            raise Wrong(f"{first}: {error}")
+            raise Failed(f"{first}: {error}")
         return self.execute(**self.fields)
 
     def close(self):
@@ -140,14 +137,6 @@ class GrpcClient:
         except grpc.RpcError as e:
             if not self.may_be_gone or e.code() != grpc.StatusCode.NOT_FOUND:
                 raise
-
-
-def eventually(what, look):
-    """A rollback releases its locks in the background if the session does not know where they are."""
-    end = time.monotonic() + PATIENCE_S
-    while (seen := look()) is not None:
-        if time.monotonic() > end:
-            raise Wrong(f"{what}: {seen}")
 
 
 class World:
@@ -196,7 +185,8 @@ class Sweep:
             messages = [m for _ in self.looks for m in self.watcher.until(b"Z")]
             rows[:] = sorted(body for kind, body in messages if kind == b"D")
             return next((fields(body)["M"] for kind, body in messages if kind == b"E"), None)
-        eventually("a row is still locked", look)
+        # A rollback releases its locks in the background if the session does not know where they are.
+        await_that(lambda: look() is None, lambda: f"no row is locked: {look()}", PATIENCE_S)
         return rows
 
     def forced(self):
@@ -204,7 +194,7 @@ class Sweep:
 
     def check_locks(self):
         sql = f"SELECT locktype, mode FROM pg_locks WHERE locktype IN ('relation', 'advisory') AND pid = {self.client.pid}"
-        eventually("a lock is left", lambda: self.watcher.rows(sql) or None)
+        await_that(lambda: not self.watcher.rows(sql), lambda: f"no lock is left: {self.watcher.rows(sql)}", PATIENCE_S)
 
     def memory(self):
         return int(self.watcher.rows(f"SELECT memory_bytes FROM sherd_session_memory WHERE pid = {self.client.pid}")[0][0])
@@ -218,7 +208,7 @@ class Sweep:
     def must(self, statements):
         for sql in statements:
             if error := self.client.run(sql).error:
-                raise Wrong(f"{sql}: {error}")
+                raise Failed(f"{sql}: {error}")
 
     def run(self, first=None):
         """One run, to the end of its transaction. Returns the answer and the data."""
@@ -250,13 +240,13 @@ class Sweep:
     def judge(self, got, wanted, after_errors):
         (answer, data), (right, complete) = got, wanted
         if answer.error not in {None, right.error, *ERRORS[self.case.kind.split("_")[-1]]}:
-            raise Wrong(f"the error {answer.error}")
+            raise Failed(f"the error {answer.error}")
         if answer.error is None and answer != right:
-            raise Wrong(f"the answer {str(answer)[:400]} in place of {str(right)[:400]}")
+            raise Failed(f"the answer {str(answer)[:400]} in place of {str(right)[:400]}")
         if answer.error is None and data != complete:
-            raise Wrong(f"a success has left {[row(r) for r in data]} in place of {[row(r) for r in complete]}")
+            raise Failed(f"a success has left {[row(r) for r in data]} in place of {[row(r) for r in complete]}")
         if answer.error and data not in after_errors + [complete] * (answer.error == "08007"):
-            raise Wrong(f"the error {answer.error} has left {[row(r) for r in data]}")
+            raise Failed(f"the error {answer.error} has left {[row(r) for r in data]}")
 
     def interrupt_everywhere(self, wanted, after_errors, tally):
         forced = self.forced()
@@ -269,7 +259,7 @@ class Sweep:
                 break
             tally[got[0].error or "success"] += 1
         if got != wanted:
-            raise Wrong(f"nothing was interrupted, and the answer is {got[0].error}")
+            raise Failed(f"nothing was interrupted, and the answer is {got[0].error}")
         if self.client:
             self.check_locks()
 
@@ -284,9 +274,9 @@ class Sweep:
         # An interruption may make the session cache another plan. A leak shows again in a second sweep.
         if self.client and (kept := self.memory()) > memory:
             self.interrupt_everywhere(wanted, after_errors, collections.Counter())
-            eventually("memory is left", lambda: (more := self.memory() - kept) > 0 and f"{more} bytes" or None)
+            await_that(lambda: self.memory() <= kept, lambda: f"{self.memory() - kept} bytes are freed", PATIENCE_S)
         if self.case.notifies and not 0 <= self.world.count_notifications() - self.successes <= self.may_notify:
-            raise Wrong(f"the notifications are not those of {self.successes} successes")
+            raise Failed(f"the notifications are not those of {self.successes} successes")
 
     def abandon(self):
         self.restore(self.data())
@@ -307,7 +297,7 @@ def client_that_does_not_read(world):
     for event, error in ("cancel", None), ("terminate", "08007"), ("close", None):
         client = WireClient(world.cluster, Case([], ["UPDATE plain SET s = 'sent' RETURNING repeat('x', 6000000)"]))
         client.wire.send(*client.messages)
-        eventually("no commit", lambda: watcher.rows("SELECT s FROM plain WHERE s <> 'sent'") or None)
+        await_that(lambda: watcher.rows("SELECT s FROM plain WHERE s <> 'sent'"), "the commit")
         if event == "cancel":
             client.wire.cancel(port)
         elif event == "terminate":
@@ -315,7 +305,7 @@ def client_that_does_not_read(world):
         assert event == "close" or client.answer().error == error, event
         client.close()
         sql = f"SELECT state FROM pg_stat_activity WHERE pid = {client.pid}"
-        eventually(f"the session outlasts its client after {event}", lambda sql=sql: watcher.rows(sql) or None)
+        await_that(lambda sql=sql: not watcher.rows(sql), f"the session ends with its client after {event}", PATIENCE_S)
         watcher.rows(refill(["plain"]))
 
 
@@ -353,7 +343,7 @@ def main():
             sweep, wrong = Sweep(world, generate(random.Random(f"{args.seed} {number}"))), None
             try:
                 sweep.all_points(tally)
-            except Wrong as e:
+            except Failed as e:
                 wrong = e
             if sweep.client:
                 sweep.client.close()

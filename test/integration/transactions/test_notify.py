@@ -9,7 +9,7 @@ import time
 import psycopg2
 
 from cluster import Cluster, query
-from server import Server, expect, expect_text
+from server import Server, await_that, expect, expect_text
 
 PAUSE_S = 95
 
@@ -85,10 +85,7 @@ def only_while_listening(cluster):
     query(a, "LISTEN c; LISTEN d")
     query(a, "BEGIN")
     query(b, "NOTIFY c, 'queued'; NOTIFY d, 'kept'")
-    end = time.monotonic() + 30
-    while query(a, "SELECT pg_notification_queue_usage()") == [(0,)]:
-        assert time.monotonic() < end, "nothing was queued"
-        time.sleep(0.01)
+    await_that(lambda: query(a, "SELECT pg_notification_queue_usage()") != [(0,)], "a notification is queued")
     query(a, "UNLISTEN c; COMMIT")
     assert heard(a, "kept") == ["kept"]
     a.close()

@@ -6,13 +6,12 @@ import itertools
 import os
 import signal
 import sys
-import time
 from pathlib import Path
 
 import psycopg2
 
 from cluster import Cluster, query
-from elections import repeat_after_election
+from waiting import await_that
 from wire import Wire
 
 LEVELS = ("READ COMMITTED", "REPEATABLE READ", "SERIALIZABLE")
@@ -36,18 +35,10 @@ def outcome(conn, sql):
         return LOST if e.pgcode == "40001" and e.diag.message_primary == LOST else e.pgcode
 
 
-def until(condition, what):
-    end = time.monotonic() + 120
-    while not condition():
-        if time.monotonic() > end:
-            raise RuntimeError(f"not within 120 s: {what}")
-        time.sleep(0.01)
-
-
 def stop_node(c, node):
     pid = c.pid(node)
     os.kill(pid, signal.SIGTERM)
-    until(lambda: not os.path.exists(f"/proc/{pid}/fd/0"), "the node stops")
+    await_that(lambda: not os.path.exists(f"/proc/{pid}/fd/0"), "the node stops")
 
 
 class Table:
@@ -79,7 +70,7 @@ class Table:
             return r.returncode == 0
         left = self.shards()[-2]
         self.shard("release", left)
-        until(is_merged, "the merge")
+        await_that(is_merged, "the merge")
 
     def lead(self):
         self.leader = 5 - self.leader
@@ -109,7 +100,7 @@ class Table:
 
     def await_block(self, conn, result):
         blockers = f"SELECT pg_blocking_pids({conn.get_backend_pid()})"
-        until(lambda: result.done() or query(self.other, blockers) != [([],)], "the statement waits")
+        await_that(lambda: result.done() or query(self.other, blockers) != [([],)], "the statement waits")
         check(result.done() and result.result(), False, "the statement that had to wait")
 
 
@@ -637,7 +628,7 @@ def reused_sequence_values(c):
     query(rival, "BEGIN; " + t.lock(3000, "UPDATE NOWAIT"))
     query(t.other, "SELECT pg_advisory_unlock(3000)")
     blockers = f"SELECT pg_blocking_pids({waiter.get_backend_pid()})"
-    until(lambda: query(t.other, blockers) == [([rival.get_backend_pid()],)], "the second run waits")
+    await_that(lambda: query(t.other, blockers) == [([rival.get_backend_pid()],)], "the second run waits")
     last = query(rival, "UPDATE versioned SET v = nextval('versions') WHERE id = 3000 RETURNING v")
     query(rival, "COMMIT")
     check(result.result(60), None, "the UPDATE that waits")
@@ -698,7 +689,7 @@ def resharding(c):
     t = Table(c, "spread")
     holder = t.begin(t.lock(1))
     job = POOL.submit(query, c.connect(), "ALTER TABLE spread SET (sharding = 'hash', shards = 2)")
-    until(lambda: job.done() or query(t.other, "SELECT 1 FROM sherd_jobs WHERE state = 'switching'"), "the cutover")
+    await_that(lambda: job.done() or query(t.other, "SELECT 1 FROM sherd_jobs WHERE state = 'switching'"), "the cutover")
     check(t.refused(1), MODES, "before the cutover")
     query(holder, "UPDATE spread SET v = 1 WHERE id = 1; COMMIT")
     job.result(120)
@@ -752,8 +743,7 @@ def stop_without_majority(c):
     c.kill(3)
     stop_node(c, 1)
     said = log.read_text()[skipped:]
-    if f"is the leader of shard {shard} " not in said:  # After an election on a busy machine, the rollback is local.
-        check(f"not waiting for shard {shard}," in said, True, "the node has given up the rollback")
+    check(f"not waiting for shard {shard}," in said, True, "the node has given up the rollback")
     holder.close()
 
 
@@ -765,15 +755,15 @@ CASES = (leader_moves, split_and_merge, split_in_replay, released, first_request
          refused_first_request, splits_in_every_replay, graceful_stop, crash, stop_without_majority)
 
 
-def main(run_case):
+def main():
     with Cluster() as c:
         c.cli("shard", "balance", "off", "-p", str(c.port + 1))
         for case in CASES:
             if len(sys.argv) == 1 or case.__name__ in sys.argv:
-                run_case(case, c)
+                case(c)
                 print(f"{case.__name__}: ok", flush=True)
     return 0
 
 
 if __name__ == "__main__":
-    sys.exit(repeat_after_election(main))
+    sys.exit(main())

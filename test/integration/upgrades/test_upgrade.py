@@ -19,9 +19,9 @@ import sys
 import psycopg2.errors
 
 from cluster import Cluster, query
-from nodes.test_rescue import Nodes
 from release import Missing, server_of
 from server import SHERDD, await_that, expect, expect_text, run_cases
+from servers import Servers
 from writer import Writer, check_rows, make_table
 
 # commit: its cluster version, and what it says to a data directory after the upgrade
@@ -98,7 +98,7 @@ def restart(c, node, binary):
             return False
         replicas = sorted((x for n in s["nodes"] for x in n["replicas"]), key=lambda x: -x["last"])
         return all([x["applied"] >= goal.setdefault(x["shard"], x["last"]) for x in replicas])
-    await_that(is_in_order, f"all is well with node {node}", 60)
+    await_that(is_in_order, f"all is well with node {node}")
 
 
 def with_old_config(binary):
@@ -222,7 +222,8 @@ def stores_beyond_memory(old):
     rows, parts = 2000, 100
     summary = "SELECT count(*), sum(hashtext(v)), min(k) FROM big"
     with contextlib.ExitStack() as stack:
-        c = Nodes(stack, 3, {"node.loops": 1, "node.memory_mb": 180, "storage.cache_mb": 4, "storage.write_buffer_mb": 1}, old)
+        small = {"node.loops": 1, "node.memory_mb": 180, "storage.cache_mb": 4, "storage.write_buffer_mb": 1}
+        c = stack.enter_context(Servers(3, small, old))
 
         def switch(node, binary):
             c[node].stop(signal.SIGKILL if binary == old else signal.SIGTERM, 60)
@@ -273,7 +274,7 @@ def loads_between_releases(old, is_scheduler_new):
     rows = 12000
     data = "".join(f"{i + 500 if i % 1000 == 1 else i - 500 if i % 1000 == 501 else i}\t{i:01000}\n" for i in range(1, rows + 1))
     with contextlib.ExitStack() as stack:
-        c = Nodes(stack, 3, {"storage.shard_max_mb": 4, "node.loops": 2}, old)
+        c = stack.enter_context(Servers(3, {"storage.shard_max_mb": 4, "node.loops": 2}, old))
 
         def restart_with(node, binary):
             c[node].stop()
