@@ -8,7 +8,7 @@ find_package(Threads REQUIRED)
 
 option(SHERD_TESTS "build the tests" ON)
 option(SHERD_WERROR "warnings are errors" OFF)
-option(SHERD_LTO "link the release build of sherdd with link-time optimization, which takes a minute" OFF)
+option(SHERD_LTO "link the release build of sherdd with link-time optimization, for packages and benchmarks" OFF)
 option(SHERD_FUZZ "build the libFuzzer targets (needs clang)" OFF)
 option(SHERD_COVERAGE "count the lines that run, for scripts/coverage.py (needs clang)" OFF)
 option(SHERD_COUNT_BLOCKS "count basic blocks, for the cost model; only scale_sim links then" OFF)
@@ -95,16 +95,11 @@ else()
   target_link_options(sherd_flags INTERFACE -Wl,-z,relro,-z,now,-z,noexecstack)
 endif()
 # A small statement runs through hundreds of short functions, and inlining across files makes it a tenth cheaper. The objects also
-# have ordinary code, with which all other programs are linked. Such objects take a fifth longer to compile, so a build folder has
-# them only once SHERD_LTO has been on in it. From then on, a change of SHERD_LTO only links sherdd again.
-if(SHERD_LTO)
-  set(SHERD_LTO_OBJECTS ON CACHE INTERNAL "the objects are fit for link-time optimization")
-endif()
-if(SHERD_LTO_OBJECTS AND CMAKE_BUILD_TYPE STREQUAL "Release" AND CMAKE_C_COMPILER_ID STREQUAL "GNU" AND NOT SHERD_SANITIZE
+# have ordinary code, with which all other programs are linked.
+if(SHERD_LTO AND CMAKE_BUILD_TYPE STREQUAL "Release" AND CMAKE_C_COMPILER_ID STREQUAL "GNU" AND NOT SHERD_SANITIZE
    AND NOT SHERD_COUNT_BLOCKS)
   target_compile_options(sherd_flags INTERFACE -flto -ffat-lto-objects)
-  set(has_lto $<AND:$<BOOL:${SHERD_LTO}>,$<STREQUAL:$<TARGET_PROPERTY:NAME>,sherdd>>)
-  target_link_options(sherd_flags INTERFACE $<IF:${has_lto},-flto=auto,-fno-lto>)
+  target_link_options(sherd_flags INTERFACE $<IF:$<STREQUAL:$<TARGET_PROPERTY:NAME>,sherdd>,-flto=auto,-fno-lto>)
 endif()
 # The counters are mapped from a file, so a server that its test kills counts too.
 if(SHERD_COVERAGE)

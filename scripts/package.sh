@@ -11,7 +11,7 @@ grep -qx VERSION_CODENAME=bookworm /etc/os-release ||
     echo "warning: packages built here need this system's C library or a newer one. Build releases on Debian 12." >&2
 scripts/install-packages.sh
 cmake/spatial/geos.sh --compile
-scripts/build.sh release
+SHERD_LTO=ON scripts/build.sh release
 cpack --config build/release/CPackConfig.cmake
 if [ "$*" != --deb ]; then
     scripts/install-packages.sh --package
