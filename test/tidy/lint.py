@@ -34,6 +34,10 @@ NPM_TOOLS = "test/tidy/web"
 CLEAN_RESULTS = os.path.join(os.environ.get("XDG_CACHE_HOME") or os.path.expanduser("~/.cache"), "sherd-lint")
 # The static analyzer gives up on a function after this many steps. Its default, 225,000, costs five times as much.
 ANALYZER_STEPS = 30000
+# Each check of clang-tidy visits every declaration of the generated headers. These two would repeat the work of
+# misc-non-copyable-objects and bugprone-signed-char-misuse, and the next three look for constructs that C does not have.
+ALIAS_CHECKS = ["cert-fio38-c", "cert-str34-c"]
+CXX_CHECKS = ["misc-unused-using-decls", "bugprone-dangling-handle", "bugprone-sizeof-container"]
 RECENT_COMMITS, RECENT_FILES = 20, 30
 FINDING = re.compile(r"^(?P<path>[^\s:][^:]*):(?P<line>\d+):(?:\d+:)? (?P<what>.*)$")
 
@@ -199,8 +203,8 @@ class Linters:
 
     def clang_tidy(self, path):
         dialect, flags = self.compiler_flags(path)
-        shallow = [] if self.is_deep(path) else ["--checks=-clang-analyzer-*"]
-        found = self.run(["clang-tidy", "--quiet", *shallow, path, "--", "-x", dialect, *flags, "-w",
+        skipped = ALIAS_CHECKS + (CXX_CHECKS if dialect == "c" else []) + ([] if self.is_deep(path) else ["clang-analyzer-*"])
+        found = self.run(["clang-tidy", "--quiet", "--checks=-" + ",-".join(skipped), path, "--", "-x", dialect, *flags, "-w",
                           "-Xclang", "-analyzer-config", "-Xclang", f"max-nodes={ANALYZER_STEPS}"])
         # A file that does not compile was not analysed, wherever the error lies.
         return [(path, 1, f"{what} (at {where}:{line})") if "clang-diagnostic-error" in what and where != path else (where, line, what)
