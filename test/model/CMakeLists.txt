@@ -11,14 +11,11 @@ target_include_directories(explore PRIVATE ${replication_dir} ${shard_dir} ${api
 # The catalog does not have this table. With the id of a user's table, the shards would delete its fence.
 target_compile_definitions(explore PRIVATE ROWS_TABLE=3000u)
 
-# Half of the schedules with one deviation (test/long has all); one in twelve with sanitizers and slow assertions.
-sherd_add_test(explore COMMAND explore --depth 1 --every 2 NEEDS explore TIMEOUT 600 LABELS sim)
-sherd_add_test(explore_checked COMMAND explore --depth 1 --every 12 NEEDS explore TIMEOUT 600 LABELS sim)
+# Samples of the schedules with one deviation; test/long has all. The steps are primes, so each sample has every kind of deviation.
+sherd_add_test(explore COMMAND explore --depth 1 --every 7 NEEDS explore TIMEOUT 600 LABELS sim)
+sherd_add_test(explore_checked COMMAND explore --depth 1 --every 17 NEEDS explore TIMEOUT 600 LABELS sim)
 # The same where every write goes into a piece.
-sherd_add_test(explore_pieces COMMAND explore --depth 1 --every 4 --pieces 1
-  NEEDS explore TIMEOUT 600 LABELS sim)
-# With a rule off, one of them must break something.
-sherd_add_test(explore_bugs COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/bugs.sh ${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/explore
+sherd_add_test(explore_pieces COMMAND explore --depth 1 --every 11 --pieces 1
   NEEDS explore TIMEOUT 600 LABELS sim)
 
 # The rules of large transactions as a model: every state of its scenarios, and each rule left out.

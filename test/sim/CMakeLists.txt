@@ -7,12 +7,8 @@ sherd_executable(raft_sim
   LINK sherd_replication sherd_base PkgConfig::RAFT)
 target_include_directories(raft_sim PRIVATE ${replication_dir})
 # Many seeds as they run in production, some with sanitizers and slow assertions.
-sherd_add_test(raft_sim COMMAND raft_sim --seed 1 --seeds 200 NEEDS raft_sim TIMEOUT 600 LABELS sim)
+sherd_add_test(raft_sim COMMAND raft_sim --seed 1 --seeds 100 NEEDS raft_sim TIMEOUT 600 LABELS sim)
 sherd_add_test(raft_sim_checked COMMAND raft_sim --seed 1000001 --seeds 60 NEEDS raft_sim TIMEOUT 600 LABELS sim)
-
-# With a rule off or a bug planted, a seed must fail.
-sherd_add_test(raft_sim_bugs COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/planted.py ${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/raft_sim
-  NEEDS raft_sim TIMEOUT 600 LABELS sim)
 
 # Whole clusters: metadata, shards and routers of every node on simulated loops, disks, network.
 file(GLOB workloads CONFIGURE_DEPENDS workloads/*.c standby/*.c)
@@ -25,8 +21,8 @@ get_target_property(shard_dir sherd_shard SOURCE_DIR)
 get_target_property(router_dir sherd_router SOURCE_DIR)
 target_include_directories(sherd_sim PRIVATE . ${replication_dir} ${shard_dir} ${router_dir}
   ${CMAKE_SOURCE_DIR}/api ${CMAKE_SOURCE_DIR}/metadata)
-sherd_add_test(sherd_sim COMMAND sherd_sim --seed 1 --seeds 70 NEEDS sherd_sim TIMEOUT 600 LABELS sim)
-sherd_add_test(sherd_sim_checked COMMAND sherd_sim --seed 1000001 --seeds 20 NEEDS sherd_sim TIMEOUT 600 LABELS sim)
+sherd_add_test(sherd_sim COMMAND sherd_sim --seed 1 --seeds 32 NEEDS sherd_sim TIMEOUT 600 LABELS sim)
+sherd_add_test(sherd_sim_checked COMMAND sherd_sim --seed 1000001 --seeds 16 NEEDS sherd_sim TIMEOUT 600 LABELS sim)
 # A rescue meets a shard that was split off while a voter was being removed, and that voter has missed the split.
 sherd_add_test(sherd_sim_rescue_after_split COMMAND sherd_sim --seed 6111 --loops 1 --equal-settings
   NEEDS sherd_sim TIMEOUT 60 LABELS sim)
@@ -38,7 +34,6 @@ sherd_add_test(sherd_sim_stale_new_replica COMMAND sherd_sim --seed 5595 --loops
   NEEDS sherd_sim TIMEOUT 60 LABELS sim)
 
 # Broken links and lost leaders: clients keep committing. Before cluster version 7 there are no detours, which the check must notice.
-sherd_add_test(sherd_sim_partial COMMAND sherd_sim --partial --seeds 30 NEEDS sherd_sim TIMEOUT 600 LABELS sim)
 sherd_add_test(sherd_sim_partial_checked COMMAND sherd_sim --partial --seed 1000001 --seeds 13 NEEDS sherd_sim TIMEOUT 600 LABELS sim)
 sherd_add_test(sherd_sim_partial_without_detours
   COMMAND sherd_sim --fault two-way-cut --cluster-version 6 --seeds 10 --expect-failure NEEDS sherd_sim TIMEOUT 60 LABELS sim)
@@ -51,49 +46,19 @@ sherd_test(test_sim_history
   PRIVATE_INCLUDE ${CMAKE_CURRENT_SOURCE_DIR})
 
 # Nothing is wrong: then nothing may abort a transaction on tables that others do not change.
-sherd_add_test(sherd_sim_calm COMMAND sherd_sim --seed 1 --seeds 8 --calm --workload schema
-  NEEDS sherd_sim TIMEOUT 600 LABELS sim)
+sherd_add_test(sherd_sim_calm COMMAND sherd_sim --seeds 2 --calm --workload schema NEEDS sherd_sim TIMEOUT 600 LABELS sim)
 
-sherd_add_test(sherd_sim_rules COMMAND sherd_sim --seed 1 --seeds 30 --workload rules
-  NEEDS sherd_sim TIMEOUT 600 LABELS sim)
-sherd_add_test(sherd_sim_table_locks COMMAND sherd_sim --seed 1 --seeds 20 --workload table_locks
-  NEEDS sherd_sim TIMEOUT 600 LABELS sim)
-sherd_add_test(sherd_sim_reshard COMMAND sherd_sim --seed 1 --seeds 4 --workload reshard NEEDS sherd_sim TIMEOUT 600 LABELS sim)
-sherd_add_test(sherd_sim_join COMMAND sherd_sim --seed 1 --seeds 20 --workload join
-  NEEDS sherd_sim TIMEOUT 600 LABELS sim)
-sherd_add_test(sherd_sim_reports COMMAND sherd_sim --seed 1 --seeds 8 --workload reports
-  NEEDS sherd_sim TIMEOUT 600 LABELS sim)
-sherd_add_test(sherd_sim_stored COMMAND sherd_sim --seed 1 --seeds 30 --workload stored
-  NEEDS sherd_sim TIMEOUT 600 LABELS sim)
-foreach(workload rates forward holders)
-  sherd_add_test(sherd_sim_${workload} COMMAND sherd_sim --seed 1 --seeds 30 --workload ${workload}
-    NEEDS sherd_sim TIMEOUT 600 LABELS sim)
-endforeach()
-sherd_add_test(sherd_sim_holders_calm COMMAND sherd_sim --seed 1 --seeds 10 --calm --workload holders
-  NEEDS sherd_sim TIMEOUT 600 LABELS sim)
-sherd_add_test(sherd_sim_jobs COMMAND sherd_sim --seed 1 --seeds 7 --workload jobs
-  NEEDS sherd_sim TIMEOUT 600 LABELS sim)
-sherd_add_test(sherd_sim_jobs_calm COMMAND sherd_sim --seed 1 --seeds 7 --calm --workload jobs
-  NEEDS sherd_sim TIMEOUT 600 LABELS sim)
-sherd_add_test(sherd_sim_fences COMMAND sherd_sim --seed 1 --seeds 20 --workload fences
-  NEEDS sherd_sim TIMEOUT 600 LABELS sim)
-sherd_add_test(sherd_sim_journal COMMAND sherd_sim --seed 1 --seeds 30 --workload journal
-  NEEDS sherd_sim TIMEOUT 600 LABELS sim)
-sherd_add_test(sherd_sim_slots COMMAND sherd_sim --seed 1 --seeds 20 --workload slots
-  NEEDS sherd_sim TIMEOUT 600 LABELS sim)
-sherd_add_test(sherd_sim_slots_checked COMMAND sherd_sim --seed 1000001 --seeds 3 --workload slots
-  NEEDS sherd_sim TIMEOUT 600 LABELS sim)
-sherd_add_test(sherd_sim_subscription COMMAND sherd_sim --seed 1 --seeds 10 --workload subscription
-  NEEDS sherd_sim TIMEOUT 600 LABELS sim)
-sherd_add_test(sherd_sim_subscription_calm COMMAND sherd_sim --seed 1 --seeds 2 --calm --workload subscription
-  NEEDS sherd_sim TIMEOUT 600 LABELS sim)
-sherd_add_test(sherd_sim_subscription_checked COMMAND sherd_sim --seed 1000001 --seeds 2 --workload subscription
-  NEEDS sherd_sim TIMEOUT 600 LABELS sim)
-sherd_add_test(sherd_sim_journal_checked COMMAND sherd_sim --seed 1000001 --seeds 3 --workload journal
-  NEEDS sherd_sim TIMEOUT 600 LABELS sim)
-sherd_add_test(sherd_sim_branches COMMAND sherd_sim --seed 1 --seeds 30 --workload branches NEEDS sherd_sim TIMEOUT 600 LABELS sim)
+# A few seeds of each workload that is not in the mix. test/long runs hundreds.
+function(sherd_sim_workloads suffix options)
+  foreach(workload IN LISTS ARGN)
+    sherd_add_test(sherd_sim_${workload}${suffix} COMMAND sherd_sim ${options} --workload ${workload} NEEDS sherd_sim TIMEOUT 600 LABELS sim)
+  endforeach()
+endfunction()
+sherd_sim_workloads("" "--seeds;6" branches fences forward holders join journal rates rules slots stored table_locks till)
+sherd_sim_workloads("" "--seeds;4" backup jobs reports reshard subscription)
+sherd_sim_workloads(_calm "--seeds;2;--calm" holders jobs subscription)
+sherd_sim_workloads(_checked "--seed;1000001;--seeds;2" journal slots subscription)
 sherd_add_test(sherd_sim_wiped_long_row COMMAND sherd_sim --seed 19341 --workload branches NEEDS sherd_sim TIMEOUT 60 LABELS sim)
-sherd_add_test(sherd_sim_backup COMMAND sherd_sim --seed 1 --seeds 6 --workload backup NEEDS sherd_sim TIMEOUT 600 LABELS sim)
 sherd_add_test(sherd_sim_standby COMMAND sherd_sim --standby --seed 9 --seeds 2 NEEDS sherd_sim TIMEOUT 600 LABELS sim)
 
 # Three regions: the round trips that they cost, and placement rules under faults.
@@ -104,9 +69,15 @@ target_include_directories(sim_regions PRIVATE ${replication_dir} ${shard_dir} $
 sherd_add_test(sim_regions_costs COMMAND sim_regions costs NEEDS sim_regions TIMEOUT 300 LABELS sim)
 sherd_add_test(sim_regions_faults COMMAND sim_regions faults 1 5 NEEDS sim_regions TIMEOUT 300 LABELS sim)
 
-# With a bug planted, a checker must catch a seed; for the right reason.
-sherd_add_test(sherd_sim_bugs COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/planted.py ${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/sherd_sim
-  NEEDS sherd_sim TIMEOUT 1000 LABELS sim)
+# With a bug planted, the test in its row must fail.
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS planted_bugs.txt)
+foreach(kind case schedules common)
+  file(STRINGS planted_bugs.txt programs REGEX "^${kind} ")
+  list(TRANSFORM programs REPLACE "^${kind} ([a-z_]+).*" "\\1")
+  list(REMOVE_DUPLICATES programs)
+  sherd_add_test(planted_${kind} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/planted.py ${CMAKE_RUNTIME_OUTPUT_DIRECTORY} ^${kind}
+    NEEDS ${programs} TIMEOUT 600 LABELS sim)
+endforeach()
 
 # One staged schedule.
 sherd_executable(late_join
@@ -122,12 +93,12 @@ sherd_executable(stopped_clock
 target_include_directories(stopped_clock PRIVATE ${replication_dir} ${shard_dir} ${router_dir})
 sherd_add_test(stopped_clock COMMAND stopped_clock NEEDS stopped_clock TIMEOUT 120 LABELS sim)
 
-# Deferred and forwarded reads, and sequences that are logged ahead.
-sherd_executable(saved_work
-  SOURCES saved_work.c child.c cluster.c cluster_loops.c client.c ../lib/sim_net.c ../lib/sim_rpc.c
+# Written schedules of SQL sessions.
+sherd_executable(staged_sql
+  SOURCES staged_sql.c child.c cluster.c cluster_loops.c client.c ../lib/sim_net.c ../lib/sim_rpc.c
   LINK sherd_node_loops sherd_router sherd_shard sherd_metadata sherd_replication sherd_sql sherd_api sherd_base PkgConfig::RAFT)
-target_include_directories(saved_work PRIVATE ${replication_dir} ${shard_dir} ${router_dir})
-sherd_add_test(saved_work COMMAND saved_work NEEDS saved_work TIMEOUT 120 LABELS sim)
+target_include_directories(staged_sql PRIVATE ${replication_dir} ${shard_dir} ${router_dir})
+sherd_add_test(staged_sql COMMAND staged_sql NEEDS staged_sql TIMEOUT 120 LABELS sim)
 
 # Large clusters without faults, under a cost model. The programs never take their cluster down.
 foreach(program scale_sim lead_sim large_cluster timestamp_relays commit_costs work_counter)

@@ -1,11 +1,6 @@
 #!/usr/bin/python3
-"""Proves that a simulator notices what it is for: with each bug of its table planted, a seed must fail a check or an assertion.
-
-The table of a simulator is NAME_bugs.txt beside this file. The seed that is known to find a bug is replayed. A change to the code can
-change what a seed does, and then the seeds from 1 to the row's limit are searched. A run that only gets stuck does not count.
-"""
+"""Plants each bug of planted_bugs.txt, and requires that the test in its row fails. planted_bugs.md explains the kinds of row."""
 import argparse
-import concurrent.futures
 import os
 import pathlib
 import re
@@ -13,50 +8,51 @@ import subprocess
 import sys
 import tempfile
 
-RARE = "rare"
+TABLE = pathlib.Path(__file__).with_name("planted_bugs.txt")
+NO_VERDICT = (0, 3)  # The exit codes of a run that passes, and of one that only gets stuck.
 
 
-def first_failing_seed(simulator, options, first, count):
-    """The seed, or None, and the simulator's last line."""
+def run(command, **environment):
+    """Returns the exit code, and the output as one line."""
     with tempfile.TemporaryDirectory() as scratch:  # Failed runs leave their backups there.
-        done = subprocess.run([simulator, "--seed", str(first), "--seeds", str(count), *options, "--expect-failure"],
-                              capture_output=True, text=True, errors="replace", env={**os.environ, "TMPDIR": scratch})
-    last = (done.stdout.splitlines() or [done.stderr.strip()])[-1]
-    return int(re.match(r"caught by seed (\d+)", last)[1]) if done.returncode == 0 else None, last
+        done = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, errors="replace", check=False,
+                              env={**os.environ, "TMPDIR": scratch, "CMOCKA_TEST_ABORT": "1", **environment})
+    return done.returncode, " ".join(line for line in done.stdout.splitlines() if not re.search(r"^\[(=| RUN)|Z INFO", line))
 
 
-def check_row(args, row):
-    """The row with the seed that finds its bug today, or None."""
-    known, limit, *options = row.split()
-    if (known == RARE and not args.search) or not re.search(args.only, row):
-        return row
-    seed = None
-    if known != RARE and not args.search:
-        seed, last = first_failing_seed(args.simulator, options, known, 1)
-    if seed is None:
-        seed, last = first_failing_seed(args.simulator, options, 1, limit)
-    print(f"{' '.join(options)}: {last if seed else f'NOT noticed in {limit} seeds: {last}'}", flush=True)
-    return seed and f"{RARE if known == RARE else seed:<5} {limit:<6} {' '.join(options)}"
+def plant(kind, program, arguments, bug):
+    """Returns whether the bug is caught, and what the program has printed."""
+    if kind == "case":
+        code, output = run([program], SHERD_CASE=arguments[0])
+        if code != 0:
+            return False, f"it fails without the bug: {output}"
+        code, output = run([program], SHERD_CASE=arguments[0], SHERD_BUG=bug)
+        return code not in NO_VERDICT, output
+    option = "--off" if bug[0].isdigit() else "--isolation" if bug.islower() else "--bug"
+    if program.name == "sherd_sim":
+        arguments = ["--equal-settings", "--loops", "1", *arguments]
+    code, output = run([program, *arguments, option, bug, "--expect-failure"])
+    return code == 0, output[max(output.find("caught by"), 0):]
 
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("simulator", help="the path of sherd_sim or raft_sim")
-    parser.add_argument("--search", action="store_true", help="search for every bug, also for the rare ones")
-    parser.add_argument("--update", action="store_true", help="write the seeds that were found into the table")
-    parser.add_argument("--only", default="", metavar="PATTERN", help="take only the rows that match")
-    parser.add_argument("--jobs", type=int, default=1)
+    parser.add_argument("programs", type=pathlib.Path, help="the folder of the test programs")
+    parser.add_argument("pattern", nargs="?", default="", help="take only what matches, as in 'KIND PROGRAM ARGUMENTS: BUG'")
     args = parser.parse_args()
-    table = pathlib.Path(__file__).with_name(f"{os.path.basename(args.simulator)}_bugs.txt")
-    lines = table.read_text().splitlines()
-    with concurrent.futures.ThreadPoolExecutor(args.jobs) as pool:
-        results = list(pool.map(lambda line: check_row(args, line) if line[:1].isalnum() else line, lines))
-    changed = sum(new is not None and new.split()[:1] != old.split()[:1] for new, old in zip(results, lines))
-    if args.update:
-        table.write_text("".join(f"{new or old}\n" for new, old in zip(results, lines)))
-    elif changed:
-        print(f"{changed} bugs were found by other seeds than the table's. Run this with --update to spare the search.")
-    return 1 if None in results else 0
+    known = re.findall(r"X\((\w+),", (TABLE.resolve().parents[2] / "base/include/base/buggify.h").read_text())
+    results = []
+    for test, bugs in re.findall(r"^(\w.*):(.*(?:\n +.*)*)", TABLE.read_text(), re.MULTILINE):
+        kind, program, *arguments = test.split()
+        for bug in bugs.split():
+            if bug.isupper() and bug not in known:
+                sys.exit(f"There is no bug {bug}.")
+            if re.search(args.pattern, f"{test}: {bug}"):
+                is_caught, output = plant(kind, args.programs / program, arguments, bug)
+                print(f"{bug}, {program}: {output[:200]}" if is_caught else f"NOT CAUGHT: {test}: {bug}: {output}", flush=True)
+                results.append(is_caught)
+    print(f"{sum(results)} of {len(results)} caught")
+    return 0 if results and all(results) else 1
 
 
 if __name__ == "__main__":

@@ -4,7 +4,6 @@
  */
 #include "meta_world.h"
 
-#include "base/buggify.h"
 #include "base/check.h"
 #include "base/log.h"
 #include "base/mem.h"
@@ -253,21 +252,6 @@ static void timestamps_and_changes_survive_faults(void **state)
     assert_true(count < 4 || metric_value(reloads) > 0);
 }
 
-/* The check above can fail. */
-static void the_planted_bug_of_the_oracle_is_noticed(void **state)
-{
-    (void)state;
-    size_t caught = 0;
-    assert_true(bug_set("TSO_BACKWARD", true));
-    for (uint64_t seed = 1; seed <= 3 && caught == 0; seed++) {
-        run_faults(seed, 30);
-        caught += regressed > 0;
-        world_shutdown(&w);
-    }
-    assert_true(bug_set("TSO_BACKWARD", false));
-    assert_true(caught > 0);
-}
-
 /* ---- how soon ---- */
 
 static uint64_t first_ns;
@@ -319,7 +303,6 @@ int main(void)
         cmocka_unit_test(state_survives_power_cuts),
         cmocka_unit_test(the_first_timestamp_comes_soon_after_the_start),
         cmocka_unit_test(timestamps_and_changes_survive_faults),
-        cmocka_unit_test(the_planted_bug_of_the_oracle_is_noticed),
     };
     log_set_level(LOG_ERROR);
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,14 +1,9 @@
 /* T1: whatever clocks and failovers do, timestamps rise and stay below what is committed. */
-#include "base/buggify.h"
 #include "base/rng.h"
 #include "meta_limits.h"
 #include "timestamps/tso.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-
-#include <cmocka.h>
+#include "../base/cmocka_all.h"
 
 #define WALL 1700000000000ll
 
@@ -108,20 +103,6 @@ static void the_window_shrinks_with_the_clock(void **state)
     assert_int_equal(tso_left_ms(&t, WALL + 5000), 0);
 }
 
-static void the_planted_bug_goes_back(void **state)
-{
-    (void)state;
-    struct tso t;
-    uint64_t first;
-    uint64_t limit = tso_of_wall(WALL);
-    assert_true(bug_set("TSO_BACKWARD", true));
-    tso_start(&t, limit);
-    tso_extended(&t, tso_next_limit(&t, WALL, 1));
-    assert_true(tso_take(&t, WALL, 1, &first));
-    assert_true(first < limit);
-    assert_true(bug_set("TSO_BACKWARD", false));
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -130,7 +111,6 @@ int main(void)
         cmocka_unit_test(a_request_larger_than_the_window_gets_one_of_its_own),
         cmocka_unit_test(clocks_jump_and_leaders_change),
         cmocka_unit_test(the_window_shrinks_with_the_clock),
-        cmocka_unit_test(the_planted_bug_goes_back),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,7 +1,6 @@
 /* Elections that begin before the election timeout, because the leader's node cannot be connected to. */
 #include "cmocka_all.h"
 
-#include "base/buggify.h"
 #include "group_world.h"
 
 enum { ELECTION_MS = 500, ROUNDS = 8 };
@@ -136,9 +135,6 @@ static void the_lease_ends_before_an_early_election(void **state)
 {
     (void)state;
     assert_false(lease_outlasts_its_leader());
-    assert_true(bug_set("LEASE_TOO_LONG", true));
-    assert_true(lease_outlasts_its_leader());
-    assert_true(bug_set("LEASE_TOO_LONG", false));
 }
 
 int main(void)

@@ -3,6 +3,7 @@
  */
 #include "cmocka_all.h"
 
+#include "base/store/range.h"
 #include "group_world.h"
 
 #include "base/buggify.h"
@@ -302,11 +303,9 @@ static void a_follower_behind_the_log_is_installed(void **state)
     cluster_stop(&c);
 }
 
-/* A crash while the state is replaced does not lose it: the next start completes the install. */
-static void an_interrupted_install_is_completed(void **state)
+static void interrupt_install(const struct version *version, uint64_t after_ms, int keep_percent)
 {
-    (void)state;
-    struct cluster c = {.options = {.trailing_entries = 1}};
+    struct cluster c = {.options = {.trailing_entries = 1, .version = version}};
     cluster_start(&c, 3, 3);
     write_many(wait_leader(&c), 3);
     pass(&c, 100);
@@ -317,19 +316,31 @@ static void an_interrupted_install_is_completed(void **state)
     __lsan_disable(); /* a loop that dies with work under way loses its memory */
     boot(away);
     on(away, open_group);
+    store_set_whole_files_bytes(away->state, 12);
     sim_loop_disk(away->loop, 20 * MS, 0); /* so that the steps can be told apart */
     for (unsigned i = 0; i < 10000 && !install_is_replacing(away->group); i++) {
         pass(&c, 1);
     }
     assert_true(install_is_replacing(away->group));
-    pass(&c, 30); /* the mark is on disk, the replacement is under way */
-    halt(away, 50);
+    pass(&c, after_ms); /* the mark is on disk, the replacement is under way */
+    halt(away, keep_percent);
     __lsan_enable();
     boot(away);
     on(away, open_group);
     assert_true(group_applied_index(away->group) >= 60);
     settle(&c);
     cluster_stop(&c);
+}
+
+/* A crash while the state is replaced does not lose it: the next start completes the install. */
+static void an_interrupted_install_is_completed(void **state)
+{
+    (void)state;
+    interrupt_install(NULL, 30, 50);
+    for (uint64_t ms = 30; ms < 100; ms += 20) { /* after each step, with staged tables */
+        interrupt_install(&(struct version){.now = VERSION_TO}, ms, 0);
+        interrupt_install(&(struct version){.now = VERSION_TO}, ms, 100);
+    }
 }
 
 /* ---- members ---- */
@@ -977,21 +988,6 @@ static void a_stale_suffix_acknowledges_nothing(void **state)
     cluster_stop(&c);
 }
 
-/* Without rule 3 it does. */
-static void a_stale_suffix_acknowledges_without_rule_3(void **state)
-{
-    (void)state;
-    struct cluster c = {0};
-    struct stage s;
-    uint64_t index;
-    raft_rule_off[3] = 1;
-    uint64_t commit = false_acknowledgement(&c, &s, &index);
-    raft_rule_off[3] = 0;
-    assert_true(commit >= index);
-    sim_net_filter(c.net, NULL, NULL);
-    cluster_stop(&c);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -1026,7 +1022,6 @@ int main(void)
         cmocka_unit_test(figure_8_is_not_committed),
         cmocka_unit_test(figure_8_happens_without_rules_1_and_2),
         cmocka_unit_test(a_stale_suffix_acknowledges_nothing),
-        cmocka_unit_test(a_stale_suffix_acknowledges_without_rule_3),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -171,9 +171,6 @@ static void the_log_stays_until_the_flush(void **state)
     for (uint64_t ms = 0; ms < 2500; ms += 50) {
         assert_true(rows_survive_a_power_cut(ms));
     }
-    assert_true(bug_set("CHECKPOINT_NO_WAIT", true));
-    assert_false(rows_survive_a_power_cut(500));
-    assert_true(bug_set("CHECKPOINT_NO_WAIT", false));
 }
 
 int main(void)

@@ -1,7 +1,6 @@
 /* A leader's lease among nodes whose election timeouts differ, and beside earlier releases. */
 #include "cmocka_all.h"
 
-#include "base/buggify.h"
 #include "group_world.h"
 
 enum { SHORT_MS = 300, LONG_MS = 10000, LONG_PROMISE_MS = LONG_MS / 5 * 3 };
@@ -82,9 +81,6 @@ static void a_lease_follows_the_timeouts_of_the_followers(void **state)
 {
     (void)state;
     assert_false(lease_outlasts_shorter_timeouts());
-    assert_true(bug_set("LEASE_OWN_TIMEOUT", true));
-    assert_true(lease_outlasts_shorter_timeouts());
-    assert_true(bug_set("LEASE_OWN_TIMEOUT", false));
 }
 
 static bool lease_outlasts_restarts(void)
@@ -104,9 +100,6 @@ static void a_promise_outlives_its_process(void **state)
 {
     (void)state;
     assert_false(lease_outlasts_restarts());
-    assert_true(bug_set("LEASE_PROMISE_FORGOTTEN", true));
-    assert_true(lease_outlasts_restarts());
-    assert_true(bug_set("LEASE_PROMISE_FORGOTTEN", false));
 }
 
 static void the_longer_promise_is_waited_for_only_once(void **state)
@@ -161,6 +154,16 @@ static void a_refused_message_gets_no_echo(void **state)
     cluster_stop(&c);
 }
 
+static void quorum_reads_use_no_lease(void **state)
+{
+    (void)state;
+    struct cluster c;
+    struct node *n = start(&c);
+    n->host->opt.quorum_reads = true;
+    assert_false(group_lease_valid(n->group));
+    cluster_stop(&c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -169,6 +172,7 @@ int main(void)
         cmocka_unit_test(the_longer_promise_is_waited_for_only_once),
         cmocka_unit_test(earlier_releases_are_assumed_to_promise_the_least),
         cmocka_unit_test(a_refused_message_gets_no_echo),
+        cmocka_unit_test(quorum_reads_use_no_lease),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

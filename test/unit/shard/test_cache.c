@@ -1,7 +1,6 @@
 /* The column cache at its real sizes, which the simulator does not reach, and its rules of memory. */
 #include "cmocka_all.h"
 
-#include "base/buggify.h"
 #include "base/metrics.h"
 #include "base/rng.h"
 #include "base/scoped.h"
@@ -22,6 +21,14 @@ static struct slice key_of(struct world *w, int i)
     return arena_copy(w->arena, buf_slice(&key));
 }
 
+static void apply(struct world *w, const struct buf *entry)
+{
+    struct store_batch *b = store_batch_create(w->store);
+    assert_ok(state_apply(w->state, ++w->index, buf_slice(entry), b, NULL, NULL));
+    assert_ok(store_write(w->store, b, false));
+    store_batch_destroy(b);
+}
+
 /* Writes each step-th key. A pad below 0 deletes. */
 static void change(struct world *w, int from, int to, int step, int pad)
 {
@@ -39,10 +46,7 @@ static void change(struct world *w, int from, int to, int step, int pad)
         entry_put_version(&entry, key_of(w, i), w->clock, mvcc_flags(pad < 0, false),
                           pad < 0 ? slice_str("") : buf_slice(&row), found ? &old : NULL);
     }
-    struct store_batch *b = store_batch_create(w->store);
-    assert_ok(state_apply(w->state, ++w->index, buf_slice(&entry), b, NULL, NULL));
-    assert_ok(store_write(w->store, b, false));
-    store_batch_destroy(b);
+    apply(w, &entry);
 }
 
 static void (*between_pages)(struct world *w); /* of a read with the cache; or NULL */
@@ -268,13 +272,6 @@ static void an_undecided_version_is_not_packed(struct fiber *f, void *arg)
     struct mvcc_undecided undecided = {.ts = w->clock, .keys = &keys};
     list_push_back(&w->part->undecided, &undecided.link);
     assert_int_equal(scan(f, w, 0, KEYS, w->clock), KEYS);
-
-    struct key_span span = {.start = key_of(w, 0), .end = key_of(w, 100)};
-    uint64_t cached = 0;
-    segment_map_clear(&w->state->segments);
-    bug_set("SEGMENT_PACKS_UNDECIDED", true);
-    assert_false(agrees(f, w, fragment_of(&span, 1), w->clock, &cached));
-    bug_set("SEGMENT_PACKS_UNDECIDED", false);
     list_unlink(&undecided.link);
 }
 
@@ -401,6 +398,24 @@ static void a_seek_finds_what_a_walk_over_the_keys_finds(void **state)
         }                                                                                          \
     }
 
+static void segments_end_with_a_snapshot_or_a_range_deletion(struct fiber *f, void *arg)
+{
+    struct world *w = arg;
+    SCOPED_BUF(entry);
+    change(w, 0, KEYS, 1, 10);
+    assert_int_equal(scan(f, w, 0, KEYS, w->clock), KEYS);
+    struct store_batch *b = store_batch_create(w->store); /* A snapshot bypasses state_apply(). */
+    store_batch_delete(b, arena_concat(w->arena, slice_str("d"), key_of(w, 7)));
+    assert_ok(store_write(w->store, b, false));
+    store_batch_destroy(b);
+    assert_ok(state_reload(w->state));
+    assert_int_equal(scan(f, w, 0, KEYS, w->clock), KEYS - 1);
+    entry_begin(&entry);
+    entry_delete_range(&entry, slice_str("d"), slice_str("e"));
+    apply(w, &entry);
+    assert_int_equal(scan(f, w, 0, KEYS, w->clock), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -413,6 +428,7 @@ int main(void)
         CASE(workers_miss_no_write_to_what_they_have_packed),
         CASE(an_undecided_version_is_not_packed),
         cmocka_unit_test(a_seek_finds_what_a_walk_over_the_keys_finds),
+        CASE(segments_end_with_a_snapshot_or_a_range_deletion),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

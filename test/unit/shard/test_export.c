@@ -2,7 +2,6 @@
 #include "cmocka_all.h"
 
 #include "api/archive.h"
-#include "base/buggify.h"
 #include "base/rng.h"
 #include "base/scoped.h"
 #include "part_world.h"
@@ -10,11 +9,12 @@
 
 enum { KEYS = 600, ROUNDS = 25, SEEDS = 12 };
 
-static size_t loop_bytes;
+static size_t loop_bytes, backup_bytes;
 
 struct round {
     struct world *w;
     Sherd__V1__ExportRequest q;
+    struct slice start, end;
     char *text; /* "a=1 b=-", where the second is a deletion */
     bool is_done, has_scanned, needs_scan;
 };
@@ -35,9 +35,11 @@ static void run_round(struct fiber *f, void *arg)
     struct arena *a = x->w->arena;
     SCOPED_BUF(text);
     Sherd__V1__ExportRange all = SHERD__V1__EXPORT_RANGE__INIT;
+    all.start = pb_bytes(x->start);
+    all.end = pb_bytes(x->end);
     for (x->q.range = &all; x->q.range != NULL && !x->needs_scan;) {
         Sherd__V1__ExportReply r = SHERD__V1__EXPORT_REPLY__INIT;
-        assert_ok(part_export(f, x->w->part, NULL, a, &x->q, &r));
+        assert_ok(part_export(f, x->w->part, &backup_bytes, a, &x->q, &r));
         struct reader in;
         reader_init(&in, pb_slice(r.versions));
         for (struct row_version v; row_version_read(&in, &v);) {
@@ -264,25 +266,37 @@ static bool copy_stays_equal(uint64_t seed)
     return is_equal;
 }
 
-static int count_wrong_copies(void)
-{
-    int wrong = 0;
-    for (uint64_t seed = 0; seed < SEEDS; seed++) {
-        wrong += !copy_stays_equal(seed);
-    }
-    return wrong;
-}
-
 static void rounds_keep_a_copy_equal_without_scans(void **state)
 {
     (void)state;
-    assert_int_equal(count_wrong_copies(), 0);
-    static const char *const bugs[] = {"STANDBY_NOTES_EARLY", "STANDBY_NO_PIECES"};
-    for (size_t i = 0; i < sizeof(bugs) / sizeof(*bugs); i++) {
-        assert_true(bug_set(bugs[i], true));
-        assert_int_not_equal(count_wrong_copies(), 0);
-        bug_set(bugs[i], false);
+    for (uint64_t seed = 0; seed < SEEDS; seed++) {
+        assert_true(copy_stays_equal(seed));
     }
+}
+
+static const char *back_up(struct world *w, uint64_t from, uint64_t to)
+{
+    struct round x = round_of(w, from, to);
+    x.q.is_for_standby = false;
+    x.q.watch_from = from;
+    x.start = slice_str("index001");
+    x.end = slice_str("index001z");
+    return run(&x)->text;
+}
+
+/* Around the first backup, one commit comes late with a lower timestamp, and one early with a higher. */
+static void no_commit_falls_between_two_backups(void **state)
+{
+    struct world *w = *state;
+    struct txn t = txn_new(w, ++w->clock);
+    struct call c;
+    write_ok(&t, "index001a=1");
+    uint64_t commit = ++w->clock, first = ++w->clock;
+    uint64_t second = put(w, "index001b=1");
+    assert_string_equal(back_up(w, t.start, first), "");
+    call_prepare(&c, &t, 1, commit, true);
+    assert_int_equal(c.out.answer, A(REFUSED));
+    assert_string_equal(back_up(w, first, second), "index001b=1");
 }
 
 int main(void)
@@ -295,6 +309,7 @@ int main(void)
         WORLD_TEST(closing_waits_for_a_prepared_commit_and_starts_no_recovery),
         WORLD_TEST(closing_lets_a_refused_commit_try_again),
         cmocka_unit_test(rounds_keep_a_copy_equal_without_scans),
+        WORLD_TEST(no_commit_falls_between_two_backups),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,7 +2,6 @@
 #include "server_world.h"
 
 #include "api/pb.h"
-#include "base/buggify.h"
 #include "base/log.h"
 #include "base/rng.h"
 #include "base/store/warm.h"
@@ -570,15 +569,12 @@ static void commit_late(struct fiber *f, struct world_node *n)
 static void nothing_commits_below_a_layer_that_was_read(void **state)
 {
     (void)state;
-    for (int is_planted = 1; is_planted >= 0; is_planted--) {
-        assert_true(bug_set("BRANCH_NO_CLOSE", is_planted));
-        start(1, 3);
-        await_leader(2);
-        world_advance(&w, SECOND); /* The followers get to know it. */
-        run(leader_of(2) % 3 + 1, commit_late);
-        assert_int_equal(has_late_commit, is_planted);
-        finish();
-    }
+    start(1, 3);
+    await_leader(2);
+    world_advance(&w, SECOND); /* The followers get to know it. */
+    run(leader_of(2) % 3 + 1, commit_late);
+    assert_false(has_late_commit);
+    finish();
 }
 
 /* ---- O1 ---- */

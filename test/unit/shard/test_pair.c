@@ -444,6 +444,31 @@ static void the_hold_lasts_for_the_running_time_of_the_primary(void **state)
     finish();
 }
 
+static void close_and_split(struct fiber *f, struct world_node *n)
+{
+    SCOPED_ARENA(a);
+    Sherd__V1__CloseRequest q = SHERD__V1__CLOSE_REQUEST__INIT;
+    void *reply = NULL;
+    begin_write(f, n);
+    assert_int_equal(prepare(f, n, &open_txn), SHERD__V1__ANSWER__ANSWER_PREPARED);
+    q.shard_id = 2;
+    q.ts = now(f, n);
+    OK(call(f, n, RPC_SHARD_CLOSE, &q, a, &reply));
+    assert_int_equal(server_replica(servers[leader_of(2)], 2)->part->prepared_count, 0);
+    begin_write(f, n);
+    assert_int_equal(prepare(f, n, &open_txn), SHERD__V1__ANSWER__ANSWER_PREPARED);
+    split_shard(f, n, 2, 3, slice_str("a"));
+    assert_int_equal(server_replica(servers[leader_of(2)], 2)->part->prepared_count, 0);
+}
+
+static void closing_and_splitting_wait_for_prepared_transactions(void **state)
+{
+    (void)state;
+    start(3, 3);
+    run_on(1, close_and_split);
+    finish();
+}
+
 int main(void)
 {
     log_set_level(LOG_ERROR);
@@ -455,6 +480,7 @@ int main(void)
         cmocka_unit_test(each_change_of_the_catalog_is_in_one_mark),
         cmocka_unit_test(a_sequence_is_sent_as_it_was_before_a_later_setval),
         cmocka_unit_test(the_hold_lasts_for_the_running_time_of_the_primary),
+        cmocka_unit_test(closing_and_splitting_wait_for_prepared_transactions),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -4,7 +4,7 @@
  */
 #include "cmocka_all.h"
 
-#include "base/buggify.h"
+#include "journal/journal.h"
 #include "part_world.h"
 
 #include <stdio.h>
@@ -162,21 +162,6 @@ static void a_commit_with_a_timestamp_of_its_own_gets_above_the_readers(void **s
     uint64_t ts = 0;
     assert_int_equal(commit_one(&t, &ts), A(COMMITTED));
     assert_true(ts > w->clock - 1);
-}
-
-static void without_the_cache_a_read_would_not_repeat(void **state)
-{
-    struct world *w = *state;
-    bug_set("TXN_NO_RTC", true);
-    struct txn t = txn_new(w, ++w->clock);
-    write_ok(&t, "a=1");
-    uint64_t commit = ++w->clock, ts = ++w->clock;
-    char *before = read_at(w, ts, "a", "z");
-    struct call c;
-    call_prepare(&c, &t, 1, commit, true);
-    assert_int_equal(c.out.answer, A(COMMITTED));
-    assert_string_not_equal(before, read_at(w, ts, "a", "z")); /* I4 is broken: the switch works */
-    bug_set("TXN_NO_RTC", false);
 }
 
 static void a_new_leader_refuses_below_low(void **state)
@@ -491,20 +476,6 @@ static void a_prepare_after_the_poison_hears_never(void **state)
     assert_int_equal(c.out.answer, A(NEVER));
 }
 
-static void without_the_poison_a_late_prepare_succeeds(void **state)
-{
-    struct world *w = *state;
-    bug_set("TXN_NO_POISON", true);
-    struct txn t = txn_new(w, ++w->clock);
-    write_ok(&t, "a=1");
-    struct call q, c;
-    call_query(&q, &t, 1);
-    assert_int_equal(q.out.answer, A(NEVER));
-    call_prepare(&c, &t, 1, ++w->clock, false);
-    assert_int_equal(c.out.answer, A(PREPARED)); /* the lie that the switch plants */
-    bug_set("TXN_NO_POISON", false);
-}
-
 static void a_late_first_write_makes_a_workspace_that_no_old_prepare_finds(void **state)
 {
     struct world *w = *state;
@@ -635,6 +606,8 @@ static void a_finalize_of_another_attempt_is_refused(void **state)
     call_free(&c);
     call_query(&c, &t, 1);
     assert_int_equal(c.out.answer, A(PREPARED));
+    call_query(&c, &t, 2);
+    assert_false(c.out.answer == A(PREPARED) && c.out.attempt == 2);
 }
 
 static void a_missing_write_is_never(void **state)
@@ -1064,6 +1037,19 @@ static void but_keeps_new_ones_out_when_the_first_have_ended(void **state)
     assert_true(s.is_done && s.st == NULL && w->part->keeping_out == 0);
 }
 
+static void close_journal(struct fiber *f, void *arg)
+{
+    struct world *w = arg;
+    assert_ok(journal_close_at(f, journal_of(w->part, 1), ++w->clock));
+    w->lease = false;
+    assert_true(status_consume(journal_close_at(f, journal_of(w->part, 1), ++w->clock)));
+}
+
+static void a_leader_without_lease_closes_no_journal(void **state)
+{
+    world_run(*state, close_journal, *state);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -1081,7 +1067,6 @@ int main(void)
         WORLD_TEST(a_refresh_fails_when_something_read_has_changed),
         WORLD_TEST(a_commit_below_a_read_is_refused_and_comes_higher),
         WORLD_TEST(a_commit_with_a_timestamp_of_its_own_gets_above_the_readers),
-        WORLD_TEST(without_the_cache_a_read_would_not_repeat),
         WORLD_TEST(a_new_leader_refuses_below_low),
         WORLD_TEST(what_an_earlier_leader_wrote_is_found_by_validation),
         WORLD_TEST(a_write_in_flight_since_the_read_is_found_by_validation),
@@ -1101,7 +1086,6 @@ int main(void)
         WORLD_TEST(a_foreign_key_parent_may_change_but_not_go),
         WORLD_TEST(a_child_that_appears_beside_an_absence_check_is_a_change),
         WORLD_TEST(a_prepare_after_the_poison_hears_never),
-        WORLD_TEST(without_the_poison_a_late_prepare_succeeds),
         WORLD_TEST(a_late_first_write_makes_a_workspace_that_no_old_prepare_finds),
         WORLD_TEST(a_handle_dies_with_the_term),
         WORLD_TEST(a_prepared_transaction_survives_the_leader),
@@ -1122,6 +1106,7 @@ int main(void)
         WORLD_TEST(sixty_four_on_one_row_take_their_turns),
         WORLD_TEST(a_fenced_table_refuses_older_versions),
         WORLD_TEST(a_read_that_has_waited_meets_a_later_fence),
+        WORLD_TEST(a_leader_without_lease_closes_no_journal),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

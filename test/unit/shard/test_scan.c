@@ -1,7 +1,6 @@
 /* Scans that pass gaps, read ahead and keep their cursor find what point reads find. */
 #include "cmocka_all.h"
 
-#include "base/buggify.h"
 #include "participant/in_place.h"
 #include "read/ahead.h"
 #include "part_world.h"
@@ -267,17 +266,6 @@ static void abort_beside_scan(struct fiber *f, void *arg)
     change(w, 0, KEYS, false);
     compare(f, w, &t);
     assert_false(t.aborts);
-
-    struct buf whole = {0}, stale = {0};
-    assert_ok(scan_all(f, w, &t, &whole));
-    change(w, 0, KEYS, false);
-    t.aborts = true;
-    bug_set("PLACE_STALE_AHEAD", true);
-    assert_ok(scan_all(f, w, &t, &stale));
-    bug_set("PLACE_STALE_AHEAD", false);
-    assert_true(stale.len < whole.len);
-    buf_deinit(&whole);
-    buf_deinit(&stale);
 }
 
 static void run(struct world *w, void (*fn)(struct fiber *f, void *arg))

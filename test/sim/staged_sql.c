@@ -1,8 +1,7 @@
 /*
- * Deferred reads (R7), parallel refreshes (W4), sequences that are logged ahead (T6) and forwarded
- * reads (X6). Each scenario must pass with the shortcuts on and off, and fail with each of its planted
- * bugs. The sessions are on one node, and another one leads the metadata and all shards. The last
- * scenarios check that follower reads wait for no other node.
+ * Written schedules of SQL sessions. The sessions are on one node, and another one leads the metadata
+ * and all shards. Each scenario must pass with deferred reads (R7), forwarded reads (X6) and sequences
+ * that are logged ahead (T6), and without them. SHERD_CASE selects a scenario; SHERD_BUG plants a bug.
  */
 #include "child.h"
 #include "client.h"
@@ -13,6 +12,7 @@
 #include "base/scoped.h"
 #include "group_impl.h"
 #include "metadata/by_hand.h"
+#include "sherd/v1/repair.pb-c.h"
 #include "sql/codec.h"
 
 #include <stdio.h>
@@ -30,13 +30,11 @@ enum told world_outcome(struct status *st)
 struct scenario {
     const char *name;
     void (*run)(void);
-    const char *bugs[2];
 };
 
 static struct {
     const struct scenario *scenario;
     bool is_on, is_done;
-    const char *bug;
     struct client one, two;
     uint64_t shards[TABLES];
     uint64_t next_leader;
@@ -215,13 +213,18 @@ static void repeated_deferred_read(void)
     read_again_and_conflict();
 }
 
-static void repeated_leased_read(void)
+static void get_lease(void)
 {
     expect(&trial.one, "RESET sherd.read_leases; SET sherd.reserve_reads = off", "");
     for (int i = 0; i < 200; i++) {
         expect(&trial.one, "SELECT v FROM b WHERE id = 1", "0");
         pass_ms(20);
     }
+}
+
+static void repeated_leased_read(void)
+{
+    get_lease();
     expect(&trial.one, "BEGIN; SELECT v FROM a WHERE id = 1", "0"); /* It takes the snapshot. */
     expect(&trial.one, "SELECT v FROM b WHERE id = 1", "0");
     read_again_and_conflict();
@@ -430,25 +433,298 @@ static void elected_without_the_oracle(void)
     read_stale();
 }
 
+/* ---- read leases ---- */
+
+static void write_under_lease(void)
+{
+    sim_net_filter(world.cluster.net, withholds_log, NULL);
+    expect(&trial.two, "UPDATE b SET v = 1; COMMIT", "");
+    expect(&trial.one, "SELECT v FROM b WHERE id = 1", "1");
+}
+
+static void lease_beside_writer(void)
+{
+    expect(&trial.two, "BEGIN; UPDATE b SET v = 1", "");
+    get_lease();
+    sim_net_filter(world.cluster.net, withholds_log, NULL);
+    expect(&trial.two, "COMMIT", "");
+    expect(&trial.one, "SELECT v FROM b WHERE id = 1", "1");
+}
+
+static void lease_and_transfer(void)
+{
+    get_lease();
+    lead_on(NODES, trial.shards[1]);
+    write_under_lease();
+}
+
+static void lease_ahead_of_the_log(void)
+{
+    get_lease();
+    write_under_lease();
+    for (int i = 0; i < 400; i++) {
+        expect(&trial.one, "SELECT v FROM b WHERE id = 1", "1");
+        pass_ms(20);
+    }
+}
+
+static void leased_write_skew(void)
+{
+    get_lease();
+    write_skew();
+}
+
+/* ---- transactions ---- */
+
+static void stale_claim(void)
+{
+    expect(&trial.one, "BEGIN; SELECT v FROM b", "0");
+    expect(&trial.two, "UPDATE a SET v = 1 WHERE id = 1; UPDATE b SET v = 1", "");
+    expect(&trial.one, "SELECT id FROM a WHERE v = 0 LIMIT 1 FOR UPDATE SKIP LOCKED", "2");
+}
+
+static void refresh_of_a_writer(void)
+{
+    expect(&trial.one, "BEGIN; UPDATE b SET v = 1 WHERE id = 2", "");
+    expect(&trial.one, "SELECT v FROM b WHERE id = 1", "0");
+    expect(&trial.two, "UPDATE b SET v = 1 WHERE id = 1; UPDATE c SET v = 1 WHERE id = 1", "");
+    expect(&trial.one, "UPDATE c SET v = v WHERE id = 1 RETURNING v", "40001");
+}
+
+static void snapshot_from_an_idle_shard(void)
+{
+    connect_to(&trial.two, LEADER);
+    expect(&trial.one, "UPDATE a SET v = 1; SELECT v FROM b", "0");
+    pass_ms(3000); /* The router learns that one node leads the shard and the metadata. */
+    expect(&trial.two, "UPDATE b SET v = 1", "");
+    expect(&trial.one, "BEGIN ISOLATION LEVEL REPEATABLE READ", "");
+    expect(&trial.one, "SELECT v FROM a WHERE id = 1", "1");
+    expect(&trial.one, "SELECT v FROM b WHERE id = 1", "1");
+}
+
+static void row_lock_lost_in_a_crash(void)
+{
+    expect(&trial.one, "BEGIN ISOLATION LEVEL READ COMMITTED", "");
+    expect(&trial.one, "SELECT v FROM a WHERE id = 1 FOR UPDATE", "0");
+    cluster_crash(&world.cluster, LEADER, 0);
+    expect(&trial.two, "SELECT v FROM a WHERE id = 1 FOR UPDATE", "0");
+    expect(&trial.one, "UPDATE b SET v = 1; COMMIT", "40001");
+}
+
+static void crash_leader(void *ctx)
+{
+    cluster_crash(ctx, LEADER, 0);
+}
+
+static void lose_answers_and_leader(void)
+{
+    lead_on(NODES, META_GROUP_ID);
+    (void)ask(&trial.two, "SELECT sherd_snapshot()"); /* The router finds the new oracle. */
+    sim_net_latency(world.cluster.net, LEADER, HOME, 60000000);
+    sim_loop_at(trial.one.node->loop, now() + ms_to_ns(100), crash_leader, &world.cluster);
+}
+
+/* clock_timestamp() rules out a replay. */
+static void prepare_without_an_answer(void)
+{
+    expect(&trial.one, "BEGIN; UPDATE a SET v = 1; UPDATE b SET v = 1 RETURNING v, clock_timestamp()", "1");
+    lose_answers_and_leader();
+    expect(&trial.one, "COMMIT", "");
+}
+
+static void forwarded_commit_without_an_answer(void)
+{
+    const char *text = "UPDATE a SET v = v + 1 WHERE id = 1; UPDATE a SET v = v + 1 WHERE id = 2";
+    check(becomes_forwarded(text, ""), "the batch is forwarded");
+    lose_answers_and_leader();
+    expect(&trial.one, text, "");
+    expect(&trial.one, "SELECT v FROM a", "6");
+}
+
+static void replaced_routine(void)
+{
+    struct client far;
+    connect_to(&far, NODES);
+    expect(&far, "CREATE FUNCTION f() RETURNS int LANGUAGE sql AS 'SELECT 1'", "");
+    expect(&far, "SELECT f()", "1");
+    sim_net_latency(world.cluster.net, LEADER, NODES, 100000);
+    expect(&trial.one, "CREATE OR REPLACE FUNCTION f() RETURNS int LANGUAGE sql AS 'SELECT 2'", "");
+    expect(&far, "SELECT f()", "2");
+}
+
+/* ---- change streams ---- */
+
+#define NEW_SLOT "SELECT 1 FROM pg_create_logical_replication_slot('s', 'test_decoding')"
+#define CHANGES "SELECT count(*) FROM pg_logical_slot_get_changes('s', NULL, NULL) WHERE data ~ 'UPD'"
+
+static void resting_journal(void)
+{
+    expect(&trial.two, NEW_SLOT, "1");
+    expect(&trial.one, "UPDATE a SET v = 1", "");
+    pass_ms(45000);
+    expect(&trial.one, "BEGIN; UPDATE a SET v = 2", "");
+    pass_ms(45000);
+    expect(&trial.two, CHANGES, "2");
+    expect(&trial.one, "COMMIT", "");
+    pass_ms(45000);
+    expect(&trial.two, CHANGES, "2");
+}
+
+static void merge_with_next(struct fiber *f, struct cluster_node *n, void *shard_id)
+{
+    SCOPED_ARENA(a);
+    Sherd__V1__MetaMergeRequest q = SHERD__V1__META_MERGE_REQUEST__INIT;
+    void *reply = NULL;
+    q.shard_id = *(uint64_t *)shard_id;
+    struct status *st = meta_call(f, n->meta, RPC_META_MERGE, &q, a, &reply);
+    if (status_is(st, STATUS_INVALID) != (q.shard_id == trial.shards[1])) {
+        cluster_fail(n->cluster, "the merge gives \"%s\"", st != NULL ? st->message : "");
+    }
+    status_free(st);
+    trial.is_done = true;
+}
+
+/* The shard of b has a journal and must stay. That of c is merged into its left neighbor. */
+static void merges_beside_a_journal(void)
+{
+    (void)split_at('b', 1);
+    (void)split_at('c', 1);
+    expect(&trial.two, NEW_SLOT, "1");
+    expect(&trial.one, "UPDATE b SET v = 1", "");
+    run_on(trial.one.node, merge_with_next, &trial.shards[2]);
+    pass_ms(5000);
+    run_on(trial.one.node, merge_with_next, &trial.shards[1]);
+    expect(&trial.one, "UPDATE c SET v = 1", "");
+    expect(&trial.one, "SELECT sum(v) FROM c", "2");
+    expect(&trial.two, CHANGES, "4");
+}
+
+static void abort_in_a_journal(void)
+{
+    expect(&trial.two, NEW_SLOT, "1");
+    expect(&trial.one, "BEGIN; SELECT v FROM b WHERE id = 2", "0");
+    expect(&trial.one, "UPDATE a SET v = 1; UPDATE b SET v = 1 WHERE id = 1", "");
+    expect(&trial.two, "UPDATE b SET v = 1 WHERE id = 2", "");
+    lose_answers_and_leader();
+    expect(&trial.one, "COMMIT", "40001");
+    expect(&trial.two, CHANGES, "1");
+}
+
+/* The commit has its timestamp before the stream is read, and reaches its shards afterward. */
+static void late_commit_in_a_journal(void)
+{
+    struct client near;
+    connect_to(&near, LEADER);
+    lead_on(NODES, trial.shards[0]);
+    lead_on(NODES, trial.shards[1]);
+    expect(&near, NEW_SLOT, "1");
+    expect(&trial.one, "BEGIN; UPDATE a SET v = 1; UPDATE b SET v = 1", "");
+    sim_net_latency(world.cluster.net, HOME, NODES, 200000);
+    cluster_spawn(trial.one.node, send_question, &(struct question){&trial.one, "COMMIT", NULL});
+    pass_ms(50);
+    expect(&near, CHANGES, "0");
+    pass_ms(2000);
+    expect(&near, CHANGES, "4");
+}
+
+/* ---- branches and backups ---- */
+
+static void open_branch(struct client *c, const char *name)
+{
+    client_init(c, c->node);
+    c->database = name;
+}
+
+static void branch_of_a_branch(void)
+{
+    expect(&trial.one, "CREATE DATABASE x TEMPLATE sherd MAX_COPY_BYTES 0", "");
+    expect(&trial.one, "DROP TABLE a", "");
+    expect(&trial.one, "VACUUM FULL", "");
+    open_branch(&trial.two, "x");
+    expect(&trial.two, "DELETE FROM a WHERE id = 1", "");
+    expect(&trial.one, "CREATE DATABASE y TEMPLATE x", "");
+    open_branch(&trial.two, "y");
+    expect(&trial.two, "SELECT count(*) FROM a", "1");
+    open_branch(&trial.one, "y");
+    expect(&trial.one, "BEGIN; SELECT count(*) FROM b", "2");
+    expect(&trial.two, "DELETE FROM b", "");
+    expect(&trial.one, "UPDATE c SET v = 1; COMMIT", "40001");
+}
+
+static void branch_before_the_history(void)
+{
+    const char *create = ask(&trial.one, "SELECT format('CREATE DATABASE x TEMPLATE sherd AS_OF %L', sherd_snapshot())");
+    expect(&trial.one, "DROP TABLE a, b, c", "");
+    expect(&trial.one, "VACUUM FULL", "");
+    expect(&trial.one, create, "72000");
+}
+
+/* The rows to restore are rewritten, updated and dropped before the next backup. */
+static void restore_between_backups(void)
+{
+    struct client *c = &trial.one;
+    const char *tmp = getenv("TMPDIR");
+    char *folder = mkdtemp(arena_printf(c->arena, "%s/sherd-sim-XXXXXX", tmp != NULL ? tmp : "/tmp"));
+    check(folder != NULL, "there is a folder");
+    world.cluster.config.backup = (struct config_backup){.directories = &folder, .directory_count = 1};
+    cluster_share_paths(&world.cluster);
+    expect(c, arena_printf(c->arena, "CREATE ARCHIVE r TO 'file://%s' FOR TABLE a, b WITH (changes = '1h')", folder), "");
+    (void)ask(c, "BACKUP r");
+    expect(c, "ALTER ARCHIVE r PAUSE", "");
+    expect(&trial.two, "BEGIN; ALTER TABLE a ALTER v TYPE bigint USING 1", "");
+    (void)ask(c, "BACKUP r");
+    expect(&trial.two, "UPDATE b SET v = 2; COMMIT", "");
+    const char *restore = ask(c, "SELECT 'RESTORE TABLE a AS x, b AS y FROM r AT ' || sherd_snapshot()");
+    expect(c, "DROP TABLE a; CREATE TABLE a (); UPDATE b SET v = 3", "");
+    pass_ms(60000);
+    (void)ask(c, "BACKUP r");
+    (void)ask(c, restore);
+    expect(c, "SELECT concat(sum(x.v + y.v)) FROM x JOIN y USING (id)", "6");
+    expect(c, "DROP ARCHIVE r WITH FILES", "");
+    (void)remove(arena_printf(c->arena, "%s/d", folder));
+    (void)remove(arena_printf(c->arena, "%s/m", folder));
+    (void)remove(folder);
+}
+
 /* ---- the runs ---- */
 
+#define CASE(run) {#run, run}
+
 static const struct scenario scenarios[] = {
-    {"write skew", write_skew, {"DEFERRED_NOT_REPORTED", "DEFERRED_AT_PRESENT"}},
-    {"a refresh", refresh, {"DEFERRED_NOT_REPORTED", "REFRESH_FIRST_ONLY"}},
-    {"a repeated deferred read", repeated_deferred_read, {NULL}},
-    {"a repeated leased read", repeated_leased_read, {NULL}},
-    {"a split before the write", split_before_write, {NULL}},
-    {"a split while it reads", split_while_reading, {NULL}},
-    {"a schema change", own_schema_change, {NULL}},
-    {"an interrupted report", interrupted_report, {NULL}},
-    {"a lost decision", lost_decision, {NULL}},
-    {"a shared sequence", shared_sequence, {"SEQUENCE_RESERVE_SURVIVES"}},
-    {"a deposed leader", deposed_leader, {"META_NO_CONFIRM"}},
-    {"a forwarded read", forwarded_read, {"GUEST_COUNTS_READ"}},
-    {"a silent guest", silent_guest, {NULL}},
-    {"read leases", leases_come_first, {NULL}},
-    {"a closed timestamp ahead of the log", closed_ahead_of_the_log, {NULL}},
-    {"a new leader without the oracle", elected_without_the_oracle, {NULL}},
+    CASE(write_skew),
+    CASE(refresh),
+    CASE(repeated_deferred_read),
+    CASE(repeated_leased_read),
+    CASE(split_before_write),
+    CASE(split_while_reading),
+    CASE(own_schema_change),
+    CASE(interrupted_report),
+    CASE(lost_decision),
+    CASE(shared_sequence),
+    CASE(deposed_leader),
+    CASE(forwarded_read),
+    CASE(silent_guest),
+    CASE(leases_come_first),
+    CASE(closed_ahead_of_the_log),
+    CASE(elected_without_the_oracle),
+    CASE(lease_beside_writer),
+    CASE(lease_and_transfer),
+    CASE(lease_ahead_of_the_log),
+    CASE(leased_write_skew),
+    CASE(stale_claim),
+    CASE(refresh_of_a_writer),
+    CASE(snapshot_from_an_idle_shard),
+    CASE(row_lock_lost_in_a_crash),
+    CASE(prepare_without_an_answer),
+    CASE(forwarded_commit_without_an_answer),
+    CASE(replaced_routine),
+    CASE(resting_journal),
+    CASE(merges_beside_a_journal),
+    CASE(abort_in_a_journal),
+    CASE(late_commit_in_a_journal),
+    CASE(branch_of_a_branch),
+    CASE(branch_before_the_history),
+    CASE(restore_between_backups),
 };
 
 static int run_trial(void *ctx)
@@ -457,6 +733,7 @@ static int run_trial(void *ctx)
     struct cluster *c = &world.cluster;
     cluster_init(c, 1, NODES);
     c->follow_ms = 0;
+    c->gc_ttl_s = trial.scenario->run == restore_between_backups ? 2 : c->gc_ttl_s;
     c->config.detours = false;
     c->config.quorum_reads = trial.scenario->run == deposed_leader;
     for (uint64_t i = 1; i <= NODES; i++) {
@@ -481,37 +758,34 @@ static int run_trial(void *ctx)
     sim_net_latency(c->net, HOME, LEADER, ONE_WAY_US);
     sim_net_latency(c->net, LEADER, HOME, ONE_WAY_US);
     pass_ms(500);
-    if (trial.bug != NULL && !bug_set(trial.bug, true)) {
+    const char *bug = getenv("SHERD_BUG");
+    if (bug != NULL && !bug_set(bug, true)) {
         cluster_stuck(c, "there is no such bug");
     }
     trial.scenario->run();
     return 0;
 }
 
-static bool ends_as_expected(const struct scenario *s, bool is_on, const char *bug)
+static int run_scenario(const struct scenario *s, bool is_on)
 {
     char text[512] = "";
     trial.scenario = s;
     trial.is_on = is_on;
-    trial.bug = bug;
     int code = child_run(&(struct child_run){.body = run_trial}, text, sizeof(text));
-    bool is_fine = code == (bug != NULL ? EXIT_UNSAFE : 0);
-    const char *state = is_on ? "on" : "off";
-    printf("%s %s, %s %s\n", is_fine ? "ok" : "FAILED", s->name, bug != NULL ? bug : state, text);
-    return is_fine;
+    printf("%s, %s: %s\n", s->name, is_on ? "on" : "off", code == 0 ? "ok" : text);
+    return code;
 }
 
 int main(void)
 {
-    bool is_fine = true;
+    const char *only = getenv("SHERD_CASE");
+    int code = 0;
     log_set_level(LOG_ERROR);
     for (size_t i = 0; i < sizeof(scenarios) / sizeof(*scenarios); i++) {
-        const struct scenario *s = &scenarios[i];
-        is_fine &= ends_as_expected(s, true, NULL);
-        is_fine &= ends_as_expected(s, false, NULL);
-        for (size_t k = 0; k < 2 && s->bugs[k] != NULL; k++) {
-            is_fine &= ends_as_expected(s, true, s->bugs[k]);
+        if (only == NULL || strcmp(only, scenarios[i].name) == 0) {
+            code |= run_scenario(&scenarios[i], true);
+            code |= run_scenario(&scenarios[i], false);
         }
     }
-    return is_fine ? EXIT_SUCCESS : EXIT_FAILURE;
+    return code;
 }
