@@ -131,8 +131,8 @@ struct status *group_accept_old_disk(struct store *log, uint64_t wall_ms)
     }
     buf_deinit(&b);
     TRY(st);
-    TRY(log_write_disk(log, LOG_DISK_WRITES, &writes, 1, true));
-    return log_write_disk(log, LOG_DISK_VERDICT, NULL, 0, true);
+    TRY(log_write_disk(log, LOG_DISK_WRITES, &writes, 1));
+    return log_write_disk(log, LOG_DISK_VERDICT, NULL, 0);
 }
 
 /* ---- life ---- */
@@ -241,7 +241,7 @@ void disks_seal(struct group_host *h, uint64_t to_node, struct buf *envelope)
 static struct status *mark_stale(struct store *log, uint64_t witness, uint64_t heard, uint64_t here)
 {
     struct status *st =
-        log_write_disk(log, LOG_DISK_VERDICT, (uint64_t[]){witness, heard, here}, 3, true);
+        log_write_disk(log, LOG_DISK_VERDICT, (uint64_t[]){witness, heard, here}, 3);
     if (st != NULL) {
         LOGE("raft", "could not mark this data directory as stale: %s", st->message);
         status_free(st);

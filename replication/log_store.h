@@ -175,8 +175,8 @@ struct status *log_read_homes(struct store *s,
 /* The fields of a DISK record, in b: a multiple of `unit` bytes, none if it is absent. */
 struct status *log_read_disk(struct store *s, enum log_disk which, size_t unit, struct buf *b,
                              struct slice *out) STATUS_MUST_CHECK;
-/* Writes one at once, beside the log writer. */
+/* Writes and syncs one at once, beside the log writer. */
 struct status *log_write_disk(struct store *s, enum log_disk which, const uint64_t *fields,
-                              size_t count, bool sync) STATUS_MUST_CHECK;
+                              size_t count) STATUS_MUST_CHECK;
 
 #endif

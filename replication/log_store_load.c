@@ -75,7 +75,7 @@ struct status *log_read_disk(struct store *s, enum log_disk which, size_t unit, 
 }
 
 struct status *log_write_disk(struct store *s, enum log_disk which, const uint64_t *fields,
-                              size_t count, bool sync)
+                              size_t count)
 {
     struct buf b = {0};
     struct store_batch *batch = store_batch_create(s);
@@ -84,7 +84,7 @@ struct status *log_write_disk(struct store *s, enum log_disk which, const uint64
         buf_put_u64(&b, fields[i]);
     }
     log_record_put(&b, batch);
-    struct status *st = store_write(s, batch, sync);
+    struct status *st = store_write(s, batch, true);
     store_batch_destroy(batch);
     buf_deinit(&b);
     return st;

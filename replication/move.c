@@ -148,7 +148,7 @@ static void walk_remove_stage(void *arg)
     w->st = store_stage_remove(w->to, w->group_id);
 }
 
-/* Runs on the worker. If everything fits in one batch, a synced write saves the flush. */
+/* Runs on the worker. If everything fits in one batch, a synced write is enough. */
 static void walk_make_durable(void *arg)
 {
     struct key_walk *w = arg;

@@ -17,7 +17,7 @@ struct status *promises_load(const struct group_host_options *o, struct promises
     uint64_t own_ns = lease_length_ns(o);
     *out = (struct promises){0};
     if (stored_ns < own_ns) {
-        return log_write_disk(o->log, LOG_DISK_PROMISE, &own_ns, 1, true);
+        return log_write_disk(o->log, LOG_DISK_PROMISE, &own_ns, 1);
     }
     if (stored_ns > own_ns && !bug_on(BUG_LEASE_PROMISE_FORGOTTEN)) {
         out->inherited_until_ns = loop_clock_ns(o->loop) + stored_ns;
@@ -30,7 +30,7 @@ struct status *promises_load(const struct group_host_options *o, struct promises
     return NULL;
 }
 
-/* A record that stays too long only costs the next process a wait, so this write may be lost. */
+/* A record that stays too long only costs the next process a wait, so this write may fail. */
 void promises_tick(const struct group_host_options *o, struct promises *p)
 {
     if (!p->is_record_too_long || loop_now_ns(o->loop) < p->inherited_until_ns) {
@@ -38,7 +38,7 @@ void promises_tick(const struct group_host_options *o, struct promises *p)
     }
     p->is_record_too_long = false;
     uint64_t own_ns = lease_length_ns(o);
-    struct status *st = log_write_disk(o->log, LOG_DISK_PROMISE, &own_ns, 1, false);
+    struct status *st = log_write_disk(o->log, LOG_DISK_PROMISE, &own_ns, 1);
     if (st != NULL) {
         LOGW("raft", "could not record the shorter raft.election_ms: %s", st->message);
         status_free(st);

@@ -317,7 +317,11 @@ struct status *node_open_stores(struct node *n)
                                           .bloom = true,
                                           .replayed = true,
                                           .must_exist = n->identity.is_member};
-    struct status *st = store_leveldb_open(log_path, &log_options, &n->log);
+    /* Opening a store rewrites it, so all must have passed before the first one is opened. */
+    struct status *st = node_stores_inspect(n, &state_options);
+    if (st == NULL) {
+        st = store_leveldb_open(log_path, &log_options, &n->log);
+    }
     if (st == NULL) {
         st = store_leveldb_open(state_path, &state_options, &n->state);
     }

@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "base/order.h"
 #include "base/scoped.h"
+#include "base/store/inspect.h"
 #include "base/store/range.h"
 #include "base/store/sizes.h"
 #include "base/store_hot.h"
@@ -83,6 +84,18 @@ static struct status *remove_store(void *ctx, unsigned index)
     }
     TRY(sync_directory(n->config->data_dir));
     return remove_directory(unused);
+}
+
+struct status *node_stores_inspect(struct node *n, const struct store_options *first)
+{
+    SCOPED_ARENA(a);
+    TRY(store_inspect(arena_printf(a, "%s/state", n->config->data_dir), first));
+    for (unsigned i = 1; i < LOOPS_MAX; i++) {
+        if (has_store(n, i)) {
+            TRY(store_inspect(store_path(n, a, i), &(struct store_options){.replayed = true}));
+        }
+    }
+    return NULL;
 }
 
 static struct status *open_store(void *ctx, unsigned index, bool must_exist, struct store **out)

@@ -15,5 +15,8 @@ struct node_shards_platform node_stores_platform(struct node *n);
 void node_stores_share_cache(struct node *n);
 /* The size of one memtable of each state store. */
 uint64_t node_stores_memtable_bytes(const struct config *c);
+/* Inspects all state stores (base/store/inspect.h). `first` has the options of that of loop 0. */
+struct status *node_stores_inspect(struct node *n,
+                                   const struct store_options *first) STATUS_MUST_CHECK;
 
 #endif

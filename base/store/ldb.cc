@@ -31,6 +31,7 @@ extern "C" {
 #include "ldb_key.h"
 #include "ldb_stage.h"
 #include "ldb_table.h"
+#include "store_inspection.h"
 }
 
 using leveldb::Slice;
@@ -56,8 +57,6 @@ Status status_of(const std::string &path, int error)
 }
 
 struct Table : StoredTable {
-    std::string path;
-
     ~Table() override
     {
         store_table_close(&file);
@@ -78,23 +77,25 @@ struct Table : StoredTable {
 struct Input : leveldb::SequentialFile {
     std::string path;
     disk_file *file = nullptr;
-    uint64_t at = 0;
+    uint64_t at = 0, size = 0;
 
     ~Input() override
     {
-        disk_file_close(file);
+        if (file != nullptr) {
+            disk_file_close(file);
+        }
     }
     Status Read(size_t n, Slice *result, char *scratch) override
     {
-        n = std::min<uint64_t>(n, disk_file_size(file) - at);
-        int error = disk_file_read(file, at, n, reinterpret_cast<uint8_t *>(scratch));
+        n = std::min<uint64_t>(n, size - at);
+        int error = n == 0 ? 0 : disk_file_read(file, at, n, reinterpret_cast<uint8_t *>(scratch));
         *result = Slice(scratch, error == 0 ? n : 0);
         at += result->size();
         return status_of(path, error);
     }
     Status Skip(uint64_t n) override
     {
-        at += std::min(n, disk_file_size(file) - at);
+        at += std::min(n, size - at);
         return Status::OK();
     }
 };
@@ -165,6 +166,7 @@ struct InfoLog : leveldb::Logger {
 
 struct Env : leveldb::EnvWrapper {
     ldb_env *env = nullptr;
+    store_inspection *inspection = nullptr;
 
     Env() : EnvWrapper(Default())
     {
@@ -173,10 +175,17 @@ struct Env : leveldb::EnvWrapper {
     {
         ldb_env_schedule(env, function, arg);
     }
+    /* The inspection holds only while no other process can write, and the library locks first. */
+    Status LockFile(const std::string &path, leveldb::FileLock **out) override
+    {
+        Status s = EnvWrapper::LockFile(path, out);
+        return !s.ok() || store_inspection_run(inspection) ? s : Status::Corruption(path);
+    }
     Status NewSequentialFile(const std::string &path, leveldb::SequentialFile **out) override
     {
         disk_file *file = nullptr;
-        int error = disk_file_open(path.c_str(), &file);
+        uint64_t valid = store_inspection_valid_bytes(inspection, path.c_str());
+        int error = valid == 0 ? 0 : disk_file_open(path.c_str(), &file);
         *out = nullptr;
         if (error != 0) {
             return error == ENOENT ? Status::NotFound(path, strerror(error)) : status_of(path, error);
@@ -184,6 +193,7 @@ struct Env : leveldb::EnvWrapper {
         auto *input = new Input;
         input->path = path;
         input->file = file;
+        input->size = valid == UINT64_MAX ? disk_file_size(file) : valid;
         *out = input;
         return Status::OK();
     }
@@ -192,6 +202,7 @@ struct Env : leveldb::EnvWrapper {
         auto table = std::make_unique<Table>();
         table->path = path;
         table->number = strtoull(path.c_str() + path.rfind('/') + 1, nullptr, 10);
+        table->last_key = store_inspection_last_key(inspection, table->number);
         int error = ldb_env_open_table(env, path.c_str(), &table->file);
         *out = error == 0 ? table.release() : nullptr;
         return status_of(path, error);
@@ -385,6 +396,7 @@ char *ldb_open(const char *path, const ldb_options *o, ldb **out)
 {
     auto db = std::make_unique<ldb>();
     db->env.env = o->env;
+    db->env.inspection = o->inspection;
     db->cache.reset(ldb_cache_create(o->cache_bytes));
     leveldb::Options options;
     options.env = &db->env;
@@ -574,7 +586,8 @@ void ldb_cursor_destroy(ldb_cursor *c)
 
 static bool record_at(ldb_cursor *c, slice *key, slice *value)
 {
-    if (!c->it->Valid()) {
+    /* Backwards, a key's older values come first, and the error may have hidden a newer one. */
+    if (!c->it->Valid() || (!c->entries->Valid() && !c->entries->status().ok())) {
         return false;
     }
     *key = ours(c->it->key());

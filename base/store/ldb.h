@@ -21,6 +21,7 @@ struct store_snapshot;
 
 struct ldb_options {
     struct ldb_env *env;
+    struct store_inspection *inspection; /* is run by ldb_open(), and must outlive the database */
     size_t write_buffer_bytes, cache_bytes;
     int open_files;
     bool bloom, create, paranoid;

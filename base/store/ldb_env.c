@@ -828,7 +828,8 @@ bool ldb_file_is_long_manifest(const struct ldb_file *f)
 
 int ldb_file_sync(struct ldb_file *f)
 {
-    if (has_ended(f)) {
+    /* ldb_env_write() flushes instead. */
+    if (has_ended(f) || (f->kind == FILE_LOG && f->env->options.is_replayed)) {
         f->env->syncs_left_out++;
         return 0;
     }

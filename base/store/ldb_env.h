@@ -25,6 +25,7 @@ struct ldb_env_options {
     size_t write_buffer_bytes, open_files;
     bool has_spare_descriptors;             /* LDB_ENV_DESCRIPTORS of them */
     bool is_synced;                         /* every batch is */
+    bool is_replayed;                       /* Nothing durable may depend on the write-ahead log. */
     struct metric *log_bytes, *table_bytes; /* written to files; may be NULL */
 };
 

@@ -339,8 +339,8 @@ struct Needed {
         case kDescriptorFile:
             return number >= manifest;
         case kTableFile:
-        case kTempFile:
-            return std::binary_search(tables.begin(), tables.end(), number);
+        case kTempFile: /* Number 0 is the mark of store_inspection.h. */
+            return number == 0 || std::binary_search(tables.begin(), tables.end(), number);
         default:
             return true;
         }

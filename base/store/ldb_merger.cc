@@ -28,7 +28,7 @@ class Merger final : public Iterator
     }
     bool Valid() const override
     {
-        return !order_.empty();
+        return !order_.empty() && !has_failed_;
     }
     void SeekToFirst() override
     {
@@ -93,6 +93,7 @@ class Merger final : public Iterator
         IteratorWrapper *moved = order_.back();
         if (!moved->Valid()) {
             order_.pop_back();
+            has_failed_ |= !moved->status().ok();
             return;
         }
         size_t at = order_.size() - 1;
@@ -144,6 +145,7 @@ class Merger final : public Iterator
     std::vector<IteratorWrapper> sources_;
     std::vector<IteratorWrapper *> order_; /* the valid sources; the last one has the present key */
     bool is_forward_ = true;
+    bool has_failed_ = false; /* Without one source, the others would show older values. */
 };
 
 } // namespace

@@ -48,6 +48,33 @@ struct BlockUnref {
 };
 using BlockRef = std::unique_ptr<ldb_block, BlockUnref>;
 
+/* A block's handle, with the checksum that an index has behind it. */
+struct Place : BlockHandle {
+    Slice checksum;
+
+    bool decode(Slice bytes)
+    {
+        checksum = bytes;
+        return DecodeFrom(&checksum).ok();
+    }
+};
+
+/* Reads one block for ReadBlock(), which does not show the block's checksum to its caller. */
+struct ExpectedBlock final : RandomAccessFile {
+    const RandomAccessFile *file = nullptr;
+    Slice checksum;
+
+    Status Read(uint64_t offset, size_t n, Slice *result, char *scratch) const override
+    {
+        Status s = file->Read(offset, n, result, scratch);
+        if (s.ok() && !store_block_is_expected(ours(checksum), ours(*result).data + n)) {
+            return Status::Corruption(static_cast<const StoredTable *>(file)->path,
+                                      "a block belongs to another place");
+        }
+        return s;
+    }
+};
+
 /* The bytes of a block as a file has them. */
 struct StoredBlock {
     BlockContents contents = {};
@@ -62,13 +89,16 @@ struct StoredBlock {
         }
     }
     /* The file verifies the checksum: store_table.h. */
-    Status read(RandomAccessFile *file, const BlockHandle &place)
+    Status read(RandomAccessFile *file, const Place &place)
     {
-        return ReadBlock(file, ReadOptions(), place, &contents);
+        ExpectedBlock expected;
+        expected.file = file;
+        expected.checksum = place.checksum;
+        return ReadBlock(&expected, ReadOptions(), place, &contents);
     }
 };
 
-Status read_block(RandomAccessFile *file, const BlockHandle &place, BlockRef *out)
+Status read_block(RandomAccessFile *file, const Place &place, BlockRef *out)
 {
     StoredBlock stored;
     Status s = stored.read(file, place);
@@ -89,10 +119,19 @@ struct TableFile {
     slice filter = {};                               /* of the whole file, or empty */
     std::unique_ptr<FilterBlockReader> block_filter; /* which earlier releases wrote instead */
 
-    bool place_of(uint32_t number, BlockHandle *out) const
+    bool place_of(uint32_t number, Place *out) const
     {
-        Slice bytes = theirs(ldb_block_value(index.get(), number));
-        return out->DecodeFrom(&bytes).ok();
+        return out->decode(theirs(ldb_block_value(index.get(), number)));
+    }
+
+    /* Whether this is the file that the manifest describes. Without checksums in the index, it may
+     * have been written by the library, which rounds the last key up. */
+    bool ends_with(slice key) const
+    {
+        Place place;
+        return index->count > 0 && place_of(index->count - 1, &place) &&
+               (place.checksum.empty() ||
+                slice_eq(ldb_block_key(index.get(), index->count - 1), key));
     }
 
     /* Reads the block of names, and the filters if there is a policy. A file can be read without either,
@@ -121,8 +160,8 @@ struct TableFile {
         }
         bool is_of_blocks = value_of(LDB_FILTER_NAME).empty();
         bytes = value_of(is_of_blocks ? std::string("filter.") + policy->Name() : LDB_FILTER_NAME);
-        BlockHandle place;
-        if (place.DecodeFrom(&bytes).ok() && (s = filter_bytes.read(file, place)).ok()) {
+        Place place;
+        if (place.decode(bytes) && (s = filter_bytes.read(file, place)).ok()) {
             const Slice &data = filter_bytes.contents.data;
             if (is_of_blocks) {
                 block_filter = std::make_unique<FilterBlockReader>(policy, data);
@@ -149,7 +188,7 @@ struct TableFile {
      * The peek comes first, because it also prefetches the block's directory. */
     bool may_have(uint32_t number, slice key) const
     {
-        BlockHandle place;
+        Place place;
         return number < index->count && (ldb_cache_peek(&slots[number]) ||
                                          block_filter == nullptr || !place_of(number, &place) ||
                                          block_filter->KeyMayMatch(place.offset(), theirs(key)));
@@ -161,7 +200,7 @@ struct TableFile {
         if (*out != nullptr) {
             return Status::OK();
         }
-        BlockHandle place;
+        Place place;
         Status s = place_of(number, &place) ? read_block(file, place, out)
                                             : Status::Corruption("bad block handle");
         if (s.ok() && fills_cache) {
@@ -179,7 +218,7 @@ struct TableFile {
         if (*out != nullptr) {
             return Status::OK();
         }
-        BlockHandle place;
+        Place place;
         if (!store_has_lookup_shortcuts() || !place_of(number, &place) ||
             (fills_cache && ldb_cache_admits(cache, &slots[number]))) {
             return load(number, fills_cache, out);
@@ -197,7 +236,7 @@ struct TableFile {
     }
 };
 
-/* Passes over blocks that it cannot read, and keeps the first error. */
+/* After a block that it cannot read, it is never valid again. */
 class TableIterator final : public Iterator
 {
   public:
@@ -264,17 +303,14 @@ class TableIterator final : public Iterator
     bool enter(uint32_t number)
     {
         bool is_neighbor = Valid() && (number == number_ + 1 || number + 1 == number_);
-        Status s = table_->load(number, fills_cache_, &block_, is_neighbor);
-        if (status_.ok()) {
-            status_ = s;
-        }
+        status_ = table_->load(number, fills_cache_, &block_, is_neighbor);
         number_ = number;
         return block_ != nullptr && block_->count > 0;
     }
     void first_from(uint32_t number)
     {
         entry_ = 0;
-        for (; number < table_->index->count; number++) {
+        for (; number < table_->index->count && status_.ok(); number++) {
             if (enter(number)) {
                 return;
             }
@@ -283,7 +319,7 @@ class TableIterator final : public Iterator
     }
     void last_before(uint32_t number)
     {
-        while (number-- > 0) {
+        while (number-- > 0 && status_.ok()) {
             if (enter(number)) {
                 entry_ = block_->count - 1;
                 return;
@@ -319,7 +355,16 @@ Status Table::Open(const Options &options, RandomAccessFile *file, uint64_t file
     auto rep = std::make_unique<Rep>();
     Status s = file->Read(file_size - sizeof(space), sizeof(space), &bytes, space);
     s = s.ok() ? footer.DecodeFrom(&bytes) : s;
-    s = s.ok() ? read_block(file, footer.index_handle(), &rep->index) : s;
+    const auto *stored = static_cast<StoredTable *>(file);
+    /* The footer has no checksum, and the library allocates what a handle says. */
+    if (s.ok() &&
+        std::max(footer.index_handle().size(), footer.metaindex_handle().size()) > file_size) {
+        s = Status::Corruption(stored->path, "its footer is damaged");
+    }
+    s = s.ok() ? read_block(file, {footer.index_handle(), {}}, &rep->index) : s;
+    if (s.ok() && stored->last_key.len != 0 && !rep->ends_with(stored->last_key)) {
+        s = Status::Corruption(stored->path, "it is not the file that the manifest lists");
+    }
     if (!s.ok()) {
         return s;
     }
@@ -328,8 +373,7 @@ Status Table::Open(const Options &options, RandomAccessFile *file, uint64_t file
     rep->data_end = footer.metaindex_handle().offset();
     rep->slots.resize(rep->index->count);
     rep->shape = options.shape;
-    bool has_filters =
-        ldb_shape_wants_filters(rep->shape, static_cast<StoredTable *>(file)->number);
+    bool has_filters = ldb_shape_wants_filters(rep->shape, stored->number);
     s = rep->read_names(has_filters ? options.filter_policy : nullptr, footer.metaindex_handle());
     if (s.ok()) {
         ldb_shape_count_index(rep->shape, rep->memory_bytes());
@@ -372,7 +416,7 @@ Status Table::InternalGet(const ReadOptions &options, const Slice &key, void *ar
 uint64_t Table::ApproximateOffsetOf(const Slice &key) const
 {
     uint32_t number = ldb_block_seek(rep_->index.get(), ours(key));
-    BlockHandle place;
+    Place place;
     return number < rep_->index->count && rep_->place_of(number, &place) ? place.offset()
                                                                          : rep_->data_end;
 }
@@ -752,7 +796,7 @@ class ManyLookup
         for (uint32_t n = walk->is_reverse ? last : first; goes_on && n < count;
              n = walk->is_reverse ? n - 1 : n + 1) {
             BlockRef b;
-            BlockHandle place;
+            Place place;
             goes_on =
                 read_data([&] { return table->load(n, fills_cache_, &b, walk->bytes > 0); }) &&
                 table->place_of(n, &place) && take_block(b.get(), place.size(), walk);

@@ -21,7 +21,9 @@ class MemTable;
 /* Every file that the library opens for reading at random is one of these. */
 struct StoredTable : leveldb::RandomAccessFile {
     store_table file = {};
+    std::string path;
     uint64_t number = 0;
+    slice last_key = {}; /* by the manifest; empty if this process has written the file */
 };
 
 leveldb::DB *ldb_database(ldb *db);

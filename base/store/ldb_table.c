@@ -30,6 +30,7 @@ struct ldb_table {
     struct block data, index;
     struct buf last;  /* key */
     struct buf place; /* of the block that ends with it, until the index has that */
+    struct buf footer;
     unsigned filter_bits;
     struct buf hashes; /* u64: of all keys */
     size_t block_bytes;
@@ -98,6 +99,9 @@ static void write_checked(struct ldb_table *t, struct block *b, struct buf *plac
     buf_put_varint(place, b->bytes.len);
     buf_put_u8(&b->bytes, is_packed ? STORE_BLOCK_SNAPPY : STORE_BLOCK_PLAIN);
     put_le32(&b->bytes, store_crc_masked(b->bytes.data, b->bytes.len));
+    if (place != &t->footer) {
+        buf_put(place, b->bytes.data + b->bytes.len - sizeof(uint32_t), sizeof(uint32_t));
+    }
     append(t, buf_slice(&b->bytes));
     buf_clear(&b->bytes);
     buf_clear(&b->restarts);
@@ -153,6 +157,7 @@ void ldb_table_destroy(struct ldb_table *t)
     block_deinit(&t->index);
     buf_deinit(&t->last);
     buf_deinit(&t->place);
+    buf_deinit(&t->footer);
     buf_deinit(&t->hashes);
     buf_deinit(&t->packed);
     mem_free(t);
@@ -206,7 +211,6 @@ void ldb_table_add(struct ldb_table *t, struct slice key, struct slice value)
 int ldb_table_finish(struct ldb_table *t)
 {
     struct block names = {0};
-    struct buf footer = {0};
     if (t->data.count != 0) {
         write_block(t, &t->data, &t->place);
     }
@@ -221,15 +225,14 @@ int ldb_table_finish(struct ldb_table *t)
     if (t->saved_bytes != 0) {
         block_add_whole(&names, slice_str(LDB_PLAIN_NAME), slice_make(plain, plain_len));
     }
-    write_block(t, &names, &footer);
-    write_block(t, &t->index, &footer);
-    size_t padding = FOOTER_PLACES_BYTES - footer.len;
+    write_block(t, &names, &t->footer);
+    write_block(t, &t->index, &t->footer);
+    size_t padding = FOOTER_PLACES_BYTES - t->footer.len;
     uint64_t magic = htole64(MAGIC);
-    memset(buf_extend(&footer, padding), 0, padding);
-    buf_put(&footer, &magic, sizeof(magic));
-    append(t, buf_slice(&footer));
+    memset(buf_extend(&t->footer, padding), 0, padding);
+    buf_put(&t->footer, &magic, sizeof(magic));
+    append(t, buf_slice(&t->footer));
     block_deinit(&names);
-    buf_deinit(&footer);
     return t->error;
 }
 

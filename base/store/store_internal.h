@@ -85,16 +85,6 @@ bool store_hot_covers(struct store_hot *h, struct slice key);
 /* As store_get(). False: the key is in no hot range. */
 bool store_hot_get(struct store_hot *h, struct slice key, struct buf *out, bool *out_found);
 
-/* ---- store_log.c: LevelDB's write-ahead log after a power cut ---- */
-
-/* CORRUPT when synced records of the newest log have become zeros, which LevelDB may not see. Reads
- * only. */
-struct status *store_log_judge(const char *dir) STATUS_MUST_CHECK;
-/* Takes off what was not synced when the power went, from a hole of zeros on. For a store that
- * LevelDB refuses to open, and nobody else has open. *out_cut: bytes. is_synced: every batch was.
- */
-struct status *store_log_mend(const char *dir, bool is_synced, uint64_t *out_cut) STATUS_MUST_CHECK;
-
 struct store_batch {
     const struct store_ops *ops;
     size_t count;

@@ -3,6 +3,7 @@
  *
  * In a store that is replayed, a burst of writes goes without the write-ahead log: Raft's log
  * holds the same bytes. Light writes keep it, so that a process that is killed starts where it was.
+ * Nothing durable depends on that log, because a synced write to such a store is flushed.
  *
  * The first write that fails closes the store to writing: the tail of the write-ahead log is
  * unknown then, and LevelDB itself would append behind it (only a failed sync stops it). Every
@@ -16,6 +17,8 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/metrics.h"
+#include "base/scoped.h"
+#include "base/store/inspect.h"
 #include "base/store/sizes.h"
 #include "files/disk_read.h"
 #include "files/fs.h"
@@ -24,11 +27,13 @@
 #include "ldb_env.h"
 #include "ldb_levels.h"
 #include "ldb_stage.h"
+#include "store_inspection.h"
 #include "store_internal.h"
 #include "store_list.h"
 #include "store_range_ops.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <string.h>
 #include <sys/resource.h>
 #include <unistd.h>
@@ -45,6 +50,7 @@ struct store_ldb {
     struct store base;
     struct ldb *db;
     struct ldb_env *env;
+    struct store_inspection *inspection;
     char *path;
     struct store_entry entry;
     bool is_replayed, has_filters;
@@ -90,9 +96,6 @@ static struct status *status_take(const char *path, char *err)
     if (is_corruption(err)) {
         st =
             status_hint(status_new(CORRUPT, "damaged data in \"%s\": %s", path, err), REBUILD_HINT);
-    } else if (strstr(err, "create_if_missing is false") != NULL) {
-        st = status_hint(status_new(CORRUPT, "damaged data: there is no store in \"%s\"", path),
-                         REBUILD_HINT);
     } else if (strstr(err, strerror(ENOSPC)) != NULL || strstr(err, strerror(EDQUOT)) != NULL) {
         st = status_hint(status_sql(LIMIT, "53100", "no space left in \"%s\": %s", path, err),
                          "Free some space on its file system and start the server again.");
@@ -180,21 +183,7 @@ static struct ldb_options options_of(const struct store_options *o)
     };
 }
 
-static char *open_anew(struct store_ldb *s, const struct store_options *o,
-                       struct ldb_options options)
-{
-    struct ldb_env_options env = {.write_buffer_bytes = options.write_buffer_bytes,
-                                  .open_files = (size_t)options.open_files,
-                                  .has_spare_descriptors = spare_descriptors(o) != 0,
-                                  .is_synced = o->synced,
-                                  .log_bytes = counter(o, "log"),
-                                  .table_bytes = counter(o, "tables")};
-    ldb_env_close(s->env, s->db);
-    options.env = s->env = ldb_env_create(s->path, &env);
-    return ldb_open(s->path, &options, &s->db);
-}
-
-static struct status *with_log_hint(struct status *st)
+static struct status *with_inspection_hint(struct status *st)
 {
     return strstr(st->message, strerror(EACCES)) != NULL
                ? status_hint(st, "The server's user must own all files in the data directory. If "
@@ -202,45 +191,59 @@ static struct status *with_log_hint(struct status *st)
                : status_hint(st, REBUILD_HINT);
 }
 
-/* Opens it, if need be after taking off what a power cut has left of writes that nobody relies on.
- */
+static bool is_locked(const char *path)
+{
+    SCOPED_ARENA(a);
+    struct flock lock = {.l_type = F_WRLCK};
+    int fd = open(arena_printf(a, "%s/LOCK", path), O_RDONLY | O_CLOEXEC);
+    if (fd < 0) {
+        return false;
+    }
+    bool is_held = fcntl(fd, F_GETLK, &lock) == 0 && lock.l_type != F_UNLCK;
+    close(fd);
+    return is_held;
+}
+
+struct status *store_inspect(const char *path, const struct store_options *options)
+{
+    if (is_locked(path)) { /* Its files change, and opening it will say that it is in use. */
+        return NULL;
+    }
+    struct store_inspection *x = store_inspection_create(path, options);
+    struct status *st = store_inspection_run(x) ? NULL : store_inspection_error(x);
+    store_inspection_destroy(x);
+    return st != NULL ? with_inspection_hint(st) : NULL;
+}
+
 static struct status *open_db(struct store_ldb *s, const struct store_options *o)
 {
     struct ldb_options options = options_of(o);
-    uint64_t cut = 0;
-    if (o->synced) {
-        struct status *st = store_log_judge(s->path);
-        if (st != NULL) {
-            return with_log_hint(st);
-        }
+    struct ldb_env_options env = {.write_buffer_bytes = options.write_buffer_bytes,
+                                  .open_files = (size_t)options.open_files,
+                                  .has_spare_descriptors = spare_descriptors(o) != 0,
+                                  .is_synced = o->synced,
+                                  .is_replayed = o->replayed,
+                                  .log_bytes = counter(o, "log"),
+                                  .table_bytes = counter(o, "tables")};
+    options.env = s->env = ldb_env_create(s->path, &env);
+    options.inspection = s->inspection = store_inspection_create(s->path, o);
+    char *err = ldb_open(s->path, &options, &s->db);
+    struct status *st = store_inspection_error(s->inspection);
+    if (st != NULL) {
+        mem_free(err);
+        return with_inspection_hint(st);
     }
-    char *err = open_anew(s, o, options);
-    if (err != NULL && is_corruption(err)) {
-        struct status *st = store_log_mend(s->path, o->synced, &cut);
-        if (st != NULL) {
-            mem_free(err);
-            return with_log_hint(st);
-        }
-        if (cut != 0) {
-            LOGW("store",
-                 "the log in \"%s\" had a gap, as is usual after a power failure: its last %llu "
-                 "bytes, which were never synced, were discarded",
-                 s->path, (unsigned long long)cut);
-            mem_free(err);
-            err = open_anew(s, o, options);
-        }
+    if (err != NULL) {
+        return open_error(s->path, err);
     }
-    if (err == NULL && o->replayed && o->paranoid) {
-        /* Its log is judged. All that paranoia would add now is a second, slow check of each block. */
-        options.paranoid = false;
-        err = open_anew(s, o, options);
-    }
-    return err == NULL ? NULL : open_error(s->path, err);
+    store_inspection_opened(s->inspection);
+    return NULL;
 }
 
 static void free_parts(struct store_ldb *s)
 {
     ldb_env_close(s->env, s->db);
+    store_inspection_destroy(s->inspection);
     status_free(s->failure);
     mem_free(s->path);
     mem_free(s);

@@ -1,50 +1,34 @@
 /*
- * Holes in LevelDB's write-ahead log after a power cut.
+ * See store_log.h. LevelDB's own reader takes an excessive length for the end of the file, and passes
+ * over blocks of zeros, so it can drop records without an error.
  *
- * The file system may write later pages of a file before earlier ones. What was not synced when the
- * power went can therefore be a hole of zeros with valid records behind it. LevelDB takes that for
- * damage and does not open (or skips a block of zeros without a word). But nothing that was
- * promised is lost: whatever was written before the last sync is on the disk, so the hole lies
- * behind it. The log is cut where the record with the hole begins; what base/store.h says of a
- * power cut holds.
- *
- * Is it such a hole, or damage? Where every batch is synced (the log store), one record at most was
- * on its way. If another begins behind the hole, the disk has lost what it had: that is refused.
- * Elsewhere (the state store) any number of records may be behind it, and go. There the Raft log
- * has all since the last checkpoint, and applies it again; that it does is checked when a group is
- * opened (replication/group.c), and what a checkpoint promised is in table files, not here.
- * Damage of any other kind is left for LevelDB to refuse.
- *
- * In an encrypted file, holes are sought in the stored bytes, and records in the decrypted ones.
- * Zeros at the end of a manifest, which LevelDB passes over, decrypt to noise, so they are cut too.
- *
- * The file: blocks of 32 kB; in them fragments, none across a border:
- *     crc u32 LE, masked, of type and data | length u16 LE | type u8: 1 whole, 2 first, 3 middle,
- *     4 last | data                           fewer than 7 bytes left in a block: zeros
+ * A file system may write later sectors before earlier ones, and a file's size before either. What
+ * was not synced at a power failure is therefore missing or reads as zeros. In an encrypted file,
+ * zeros are sought in the stored bytes, and records in the decrypted ones.
  */
-#include "base/check.h"
-#include "base/mem.h"
-#include "base/scoped.h"
+#include "store_log.h"
+
 #include "base/disk/file.h"
+#include "base/scoped.h"
+#include "files/disk_read.h"
 #include "files/keyring.h"
-#include "store_internal.h"
+#include "ldb_patch.h"
 #include "store_table.h"
 
-#include <dirent.h>
+#include <endian.h>
 #include <errno.h>
-#include <fcntl.h>
-#include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
+#include <sys/param.h>
 
-enum { BLOCK = 32768, HEAD = 7, PAGE = 4096 };
+enum { BLOCK = 32768, HEAD = 7, PAGE = 4096, SECTOR = 512, ZEROS = 32 };
+enum { KEY_HEAD = 48 }; /* An encrypted file that is shorter is not recognized as one. */
 enum { WHOLE = 1, FIRST, MIDDLE, LAST };
 
 /* ---- fragments ---- */
 
 struct wal {
     const uint8_t *data;
+    const uint8_t *stored; /* the same before decryption */
     size_t len;
 };
 
@@ -67,212 +51,145 @@ static int fragment(const struct wal *w, size_t at, size_t *out_end)
     return p[6];
 }
 
-/* Where the first record begins that is not whole; w->len when there is none. */
-static size_t first_bad(const struct wal *w)
+/* Passes the valid records on. *out_bad is the place of the first fragment that is not valid. */
+static struct status *take_records(const struct wal *w, struct store_log_reading *r,
+                                   size_t *out_bad)
 {
-    size_t at = 0, record = 0;
-    bool is_inside = false;
-    while (at < w->len) {
-        if (BLOCK - at % BLOCK < HEAD) {
-            at += BLOCK - at % BLOCK;
-            continue;
-        }
+    SCOPED_BUF(record);
+    size_t at = 0;
+    for (bool is_inside = false;;) {
+        at += BLOCK - at % BLOCK < HEAD ? BLOCK - at % BLOCK : 0;
         size_t end = 0;
         int type = fragment(w, at, &end);
-        bool begins = type == WHOLE || type == FIRST;
-        if (type == 0 || begins == is_inside) {
-            return is_inside ? record : at;
+        if (type == 0 || (type == WHOLE || type == FIRST) == is_inside) {
+            *out_bad = at;
+            return NULL;
         }
-        record = begins ? at : record;
+        buf_put(&record, w->data + at + HEAD, end - at - HEAD);
         is_inside = type == FIRST || type == MIDDLE;
         at = end;
+        if (!is_inside) {
+            if (r->take != NULL) {
+                TRY(r->take(r->ctx, buf_slice(&record)));
+            }
+            buf_clear(&record);
+            r->valid_bytes = end;
+        }
     }
-    return is_inside ? record : w->len;
 }
 
-/* A page of zeros, or the rest of one, at or behind `at`. */
-static bool has_hole(const struct wal *w, size_t at)
-{
-    while (at < w->len) {
-        size_t end = at - at % PAGE + PAGE;
-        end = end < w->len ? end : w->len;
-        size_t i = at;
-        while (i < end && w->data[i] == 0) {
-            i++;
-        }
-        if (i == end && end - at >= HEAD) {
-            return true;
-        }
-        at = end;
-    }
-    return false;
-}
+/* ---- the first bad fragment ---- */
 
-/* Whether a record begins behind `at`, at any place: the borders are lost with the hole. */
-static bool is_followed(const struct wal *w, size_t at)
+/* Whether a sector of these bytes ends in zeros. It may have been written while it was being filled. */
+static bool has_unwritten_sector(const struct wal *w, size_t from, size_t to)
 {
-    for (size_t i = at + 1; i + HEAD <= w->len; i++) {
-        size_t end;
-        uint8_t type = w->data[i + 6];
-        if ((type == WHOLE || type == FIRST) && fragment(w, i, &end) != 0) {
+    static const uint8_t zeros[SECTOR];
+    for (size_t at = from, end = 0; at < to; at = end) {
+        end = MIN(at - at % SECTOR + SECTOR, w->len);
+        size_t first = MIN(end - MIN(end - at, ZEROS), to - 1);
+        if (memcmp(w->stored + first, zeros, end - first) == 0) {
             return true;
         }
     }
     return false;
+}
+
+/* If so, the fragment was written completely, and only its length is wrong. */
+static bool fits_some_length(const struct wal *w, size_t at)
+{
+    uint32_t stored = 0, crc = 0;
+    memcpy(&stored, w->data + at, sizeof(stored));
+    for (size_t i = at + HEAD - 1; i < w->len && i / BLOCK == at / BLOCK; i++) {
+        crc = ldb_crc(crc, w->data + i, 1);
+        if (store_crc_mask(crc) == le32toh(stored)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Whether a record begins at any place behind `at`, since the borders are lost. */
+static bool is_followed(const struct wal *w, size_t at, const struct store_log_reading *r)
+{
+    for (size_t i = at + 1, end = 0; i + HEAD <= w->len; i++) {
+        uint8_t type = w->data[i + HEAD - 1];
+        if ((type == WHOLE || type == FIRST) && fragment(w, i, &end) != 0 &&
+            (r->may_follow == NULL ||
+             r->may_follow(r->ctx, slice_make(w->data + i + HEAD, end - i - HEAD),
+                           i - r->valid_bytes))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static enum store_log_end judge(const struct wal *w, size_t at, const struct store_log_reading *r)
+{
+    if (at + HEAD > w->len) {
+        return r->valid_bytes == w->len ? STORE_LOG_WHOLE : STORE_LOG_TORN;
+    }
+    const uint8_t *p = w->data + at;
+    size_t length = HEAD + (p[4] | (size_t)p[5] << 8);
+    bool has_head = p[6] >= WHOLE && p[6] <= LAST && at % BLOCK + length <= BLOCK;
+    size_t end = at + (has_head ? length : HEAD);
+    if ((end <= w->len && !has_unwritten_sector(w, at, end)) || fits_some_length(w, at)) {
+        return STORE_LOG_DAMAGED;
+    }
+    return is_followed(w, at, r) ? STORE_LOG_GAP : STORE_LOG_TORN;
 }
 
 /* ---- files ---- */
 
-static struct status *io_error(const char *what, const char *path)
+struct status *store_file_error(const char *path, int error)
 {
-    return status_new(IO, "cannot %s \"%s\": %s", what, path, strerror(errno));
+    if (error == ENOENT || error == EBADMSG) {
+        return status_new(CORRUPT, "damaged data in \"%s\": %s", path,
+                          error == ENOENT ? "the file is missing"
+                                          : "its header fails its checksum");
+    }
+    return status_new(IO, "cannot read \"%s\": %s", path, strerror(error));
 }
 
-/* All of it; no mapping, since a disk that fails would end the process without a word. */
-static struct status *read_all(int fd, const char *path, struct buf *out)
-{
-    struct stat info;
-    if (fstat(fd, &info) != 0) {
-        return io_error("read", path);
-    }
-    size_t size = (size_t)info.st_size;
-    uint8_t *p = buf_extend(out, size);
-    for (size_t at = 0; at < size;) {
-        ssize_t n = pread(fd, p + at, size - at, (off_t)at);
-        if (n < 0 && errno != EINTR) {
-            return io_error("read", path);
-        }
-        if (n == 0) { /* shorter by now: somebody else's */
-            out->len = at;
-            break;
-        }
-        at += n > 0 ? (size_t)n : 0;
-    }
-    return NULL;
-}
-
-/* *out_header: its bytes, which out_stored includes. If there are none, out_content stays empty. */
-static struct status *read_both(int fd, const char *path, struct buf *out_stored,
-                                struct buf *out_content, size_t *out_header)
+/* out_stored stays empty unless the file is encrypted. Returns 0 or an errno. */
+static int read_whole(const char *path, struct buf *out_content, struct buf *out_stored)
 {
     struct disk_file *f = NULL;
     int error = disk_file_open(path, &f);
-    *out_header = f != NULL ? disk_file_start(f) : 0;
-    if (*out_header > 0) {
-        size_t size = disk_file_size(f);
+    if (error != 0) {
+        return error;
+    }
+    size_t size = disk_file_size(f);
+    if (size > 0) {
         error = disk_file_read(f, 0, size, buf_extend(out_content, size));
     }
-    if (f != NULL) {
-        (void)disk_file_close(f);
+    if (size > 0 && error == 0 && disk_file_start(f) > 0) {
+        error = disk_read(disk_file_fd(f), disk_file_start(f), size, buf_extend(out_stored, size));
     }
-    if (error == EBADMSG) {
-        return status_new(CORRUPT, "damaged data: the header of \"%s\" fails its checksum", path);
-    }
-    errno = error;
-    return error != 0 ? io_error("read", path) : read_all(fd, path, out_stored);
+    (void)disk_file_close(f);
+    return error;
 }
 
-static struct status *lost_records(const char *path, size_t at)
+struct status *store_log_read(const char *path, struct store_log_reading *r)
 {
-    return status_new(
-        CORRUPT, "damaged data: \"%s\" has zeros where synced records were, from byte %zu on", path,
-        at);
-}
-
-enum log_kind { LOG_UNSYNCED, LOG_SYNCED, LOG_MANIFEST };
-
-static struct status *look_in(int fd, const char *path, enum log_kind kind, uint64_t *out_cut)
-{
-    SCOPED_BUF(bytes);
     SCOPED_BUF(content);
-    size_t header = 0;
-    TRY(read_both(fd, path, &bytes, &content, &header));
-    if (header == 0 ? kind == LOG_MANIFEST : bytes.len < header + content.len) {
-        return NULL;
+    SCOPED_BUF(stored);
+    r->end = STORE_LOG_DAMAGED;
+    r->valid_bytes = 0;
+    int error = read_whole(path, &content, &stored);
+    if (error != 0) {
+        return error == EBADMSG ? NULL : store_file_error(path, error);
     }
-    struct wal w = {bytes.data, bytes.len}, stored = w;
-    if (header > 0) {
-        w = (struct wal){content.data, content.len};
-        stored = (struct wal){bytes.data + header, content.len};
+    struct wal w = {content.data, stored.len > 0 ? stored.data : content.data, content.len};
+    size_t bad = 0;
+    TRY(take_records(&w, r, &bad));
+    r->end = judge(&w, bad, r);
+    if (bad == 0 && stored.len == 0 && keyring_newest() != 0 && w.len > 0 && w.len < KEY_HEAD) {
+        r->end = STORE_LOG_TORN;
     }
-    /* The header of a synced log is durable before anything follows it. */
-    if (kind == LOG_SYNCED && header == 0 && keyring_newest() != 0 && w.len > PAGE &&
-        has_hole(&(struct wal){w.data, PAGE}, 0)) {
-        return lost_records(path, 0);
-    }
-    size_t bad = first_bad(&w);
-    if (bad == w.len || !has_hole(&stored, bad)) {
-        return NULL;
-    }
-    if (kind != LOG_UNSYNCED && is_followed(&w, bad)) {
-        /* A manifest may be one that was never finished, and that LevelDB will not read. */
-        return kind == LOG_SYNCED ? lost_records(path, header + bad) : NULL;
-    }
-    if (out_cut != NULL) {
-        if (ftruncate(fd, (off_t)(header + bad)) != 0 || fsync(fd) != 0) {
-            return io_error("cut", path);
-        }
-        *out_cut += w.len - bad;
+    /* If the header of an encrypted file is lost, the records behind it cannot be recognized. */
+    if (r->end == STORE_LOG_TORN && stored.len == 0 && keyring_newest() != 0 && w.len > PAGE &&
+        bad == 0 && has_unwritten_sector(&w, 0, HEAD)) {
+        r->end = STORE_LOG_GAP;
     }
     return NULL;
-}
-
-/* Looks at one file. With out_cut it also cuts it, and adds the bytes that it has taken off. */
-static struct status *look(const char *dir, const char *name, enum log_kind kind, uint64_t *out_cut)
-{
-    SCOPED_ARENA(a);
-    const char *path = arena_printf(a, "%s/%s", dir, name);
-    int fd = open(path, (out_cut != NULL ? O_RDWR : O_RDONLY) | O_CLOEXEC);
-    if (fd < 0) {
-        return io_error("read", path);
-    }
-    struct status *st = look_in(fd, path, kind, out_cut);
-    close(fd);
-    return st;
-}
-
-/* The number of a log's name, 0 for another file. */
-static unsigned long long log_number(const char *name)
-{
-    char *end;
-    unsigned long long n = strtoull(name, &end, 10);
-    return strcmp(end, ".log") == 0 ? n : 0;
-}
-
-static struct status *look_at_all(const char *dir, enum log_kind kind, uint64_t *out_cut)
-{
-    DIR *d = opendir(dir);
-    if (d == NULL) {
-        return errno == ENOENT ? NULL : io_error("read", dir);
-    }
-    struct status *st = NULL;
-    unsigned long long newest = 0;
-    for (const struct dirent *e = readdir(d); st == NULL && e != NULL; e = readdir(d)) {
-        unsigned long long n = log_number(e->d_name);
-        newest = n > newest ? n : newest;
-        if (n != 0 && out_cut != NULL) {
-            st = look(dir, e->d_name, kind, out_cut);
-        } else if (out_cut != NULL && keyring_newest() != 0 &&
-                   slice_has_prefix(slice_str(e->d_name), slice_str("MANIFEST-"))) {
-            st = look(dir, e->d_name, LOG_MANIFEST, out_cut);
-        }
-    }
-    closedir(d);
-    if (newest != 0 && out_cut == NULL) { /* older ones may be left over, and damaged as they like */
-        char *name = mem_printf("%06llu.log", newest);
-        st = look(dir, name, kind, NULL);
-        mem_free(name);
-    }
-    return st;
-}
-
-struct status *store_log_judge(const char *dir)
-{
-    return look_at_all(dir, LOG_SYNCED, NULL);
-}
-
-struct status *store_log_mend(const char *dir, bool is_synced, uint64_t *out_cut)
-{
-    *out_cut = 0;
-    return look_at_all(dir, is_synced ? LOG_SYNCED : LOG_UNSYNCED, out_cut);
 }

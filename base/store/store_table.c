@@ -2,7 +2,7 @@
  * Reading LevelDB's table files: see store_table.h.
  *
  *   table    block ... | footer of 48 bytes: place of the filters' index | place of the index | ...
- *   place    offset | bytes of data (varints)
+ *   place    offset | bytes of data (varints) | the block's crc, but not in the footer
  *   block    data | compression u8 | crc u32 LE, masked, of both
  */
 #include "store_table.h"
@@ -43,10 +43,14 @@ struct store_tables {
     struct stream streams[STREAMS];
 };
 
+uint32_t store_crc_mask(uint32_t crc)
+{
+    return (crc >> 15 | crc << 17) + 0xa282ead8u;
+}
+
 uint32_t store_crc_masked(const uint8_t *data, size_t len)
 {
-    uint32_t crc = ldb_crc(0, data, len);
-    return (crc >> 15 | crc << 17) + 0xa282ead8u;
+    return store_crc_mask(ldb_crc(0, data, len));
 }
 
 bool store_crc_holds(const uint8_t *data, size_t len, const uint8_t *stored)
@@ -189,6 +193,11 @@ static bool uncompress_block(struct buf *b)
     return ok;
 }
 
+bool store_block_is_expected(struct slice checksum, const uint8_t *block_end)
+{
+    return checksum.len < CRC || memcmp(checksum.data, block_end - CRC, CRC) == 0;
+}
+
 bool store_table_block(const struct store_table *t, struct slice place, struct buf *out)
 {
     struct reader r;
@@ -200,6 +209,10 @@ bool store_table_block(const struct store_table *t, struct slice place, struct b
     buf_clear(out);
     int error = store_table_read(t, offset, len + 1 + CRC, buf_extend(out, len + 1 + CRC));
     out->len = len;
+    if (error == 0 &&
+        !store_block_is_expected(read_raw(&r, reader_left(&r)), out->data + len + 1 + CRC)) {
+        return false;
+    }
     return error == 0 && (out->data[len] == STORE_BLOCK_PLAIN ||
                           (out->data[len] == STORE_BLOCK_SNAPPY && uncompress_block(out)));
 }

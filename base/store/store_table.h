@@ -29,6 +29,9 @@ int store_table_open(struct store_tables *ts, const char *path, struct store_tab
 void store_table_close(struct store_table *t);
 /* One block with its trailer, or the footer: LevelDB asks for nothing else. */
 int store_table_read(const struct store_table *t, uint64_t offset, size_t len, uint8_t *out);
+/* A block's own checksum also holds at a wrong offset, so its place repeats it. The places of
+ * release 0.11 and earlier have none. */
+bool store_block_is_expected(struct slice checksum, const uint8_t *block_end);
 /* The uncompressed data of a block, by its place as an index gives it. False: it cannot be read. */
 bool store_table_block(const struct store_table *t, struct slice place, struct buf *out);
 
@@ -40,6 +43,7 @@ struct store_file {
 };
 
 /* A checksum as LevelDB's files keep it. */
+uint32_t store_crc_mask(uint32_t crc);
 uint32_t store_crc_masked(const uint8_t *data, size_t len);
 /* stored: its four bytes. */
 bool store_crc_holds(const uint8_t *data, size_t len, const uint8_t *stored);

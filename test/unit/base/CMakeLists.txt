@@ -1,5 +1,5 @@
 # One program per file of base/, named after it.
-foreach(subject account arena buf cgroup config cpu_share defect disk_budget disk_judge encryption failpoint fiber ldb_patch log loop loops name_lookup sim stack status store store_files store_hot store_range store_sizes store_walk tcp version)
+foreach(subject account arena buf cgroup config cpu_share defect disk_budget disk_judge encryption failpoint fiber ldb_patch log loop loops name_lookup sim stack status store store_damage store_files store_hot store_range store_sizes store_walk tcp version)
   sherd_test(test_base_${subject} SOURCES ${CMAKE_CURRENT_LIST_DIR}/test_${subject}.c LINK sherd::base)
 endforeach()
 

@@ -162,19 +162,20 @@ static int walk(struct store *s, bool is_reverse, struct status **out_st)
 
 /* What base/store.h says of iterators, on real files: a table that cannot be opened, a flipped bit.
  */
-static void leveldb_tells_what_an_iterator_has_passed_over(void **state)
+static void an_iterator_ends_at_what_it_cannot_read(void **state)
 {
     struct fixture *f = *state;
     fill_tables(f, 3);
     char *path = largest(f->dir, ".ldb");
     char *away = mem_printf("%s.away", path);
     struct store_options options = {.must_exist = true};
+    int seen = 0; /* from both ends */
     for (int is_reverse = 0; is_reverse < 2; is_reverse++) {
         struct status *st = NULL;
+        assert_null(store_leveldb_open(f->dir, &options, &f->store));
         assert_int_equal(rename(path, away), 0);
         assert_int_equal(mkdir(path, 0700), 0); /* there, but no file */
-        assert_null(store_leveldb_open(f->dir, &options, &f->store));
-        assert_int_equal(walk(f->store, is_reverse, &st), 2 * TABLE_KEYS);
+        seen += walk(f->store, is_reverse, &st);
         fails(st, STATUS_IO, "58030");
         store_close(f->store);
         assert_int_equal(rmdir(path), 0);
@@ -184,15 +185,17 @@ static void leveldb_tells_what_an_iterator_has_passed_over(void **state)
         assert_null(st);
         store_close(f->store);
     }
+    assert_in_range(seen, 2 * TABLE_KEYS - 1, 2 * TABLE_KEYS);
+    seen = 0;
     damage(path);
     for (int is_reverse = 0; is_reverse < 2; is_reverse++) {
         struct status *st = NULL;
         assert_null(store_leveldb_open(f->dir, &options, &f->store));
-        int n = walk(f->store, is_reverse, &st);
-        assert_true(n > 2 * TABLE_KEYS && n < 3 * TABLE_KEYS); /* a block is missing */
+        seen += walk(f->store, is_reverse, &st);
         fails(st, STATUS_CORRUPT, "XX001");
         store_close(f->store);
     }
+    assert_true(seen > 2 * TABLE_KEYS && seen < 3 * TABLE_KEYS); /* a block is missing */
     f->store = NULL;
     mem_free(path);
     mem_free(away);
@@ -536,7 +539,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(leveldb_takes_no_writes_after_damage_was_read),
-        TEST(leveldb_tells_what_an_iterator_has_passed_over),
+        TEST(an_iterator_ends_at_what_it_cannot_read),
         TEST(leveldb_goes_on_before_a_hole_in_what_was_not_synced),
         TEST(leveldb_drops_a_synced_write_that_was_on_its_way),
         TEST(leveldb_refuses_a_log_that_has_lost_synced_writes),

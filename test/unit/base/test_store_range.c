@@ -454,7 +454,9 @@ static bool deletion_survives(struct fixture *f, const char *point, const char *
     struct model before = f->model;
     crash_during(f, delete_most, point, bug);
     if (is_power_cut) {
-        remove_files(f, "/*.log");
+        char *command = mem_printf("truncate -s 0 '%s'/*.log", f->dir);
+        assert_int_equal(system(command), 0); // NOLINT(cert-env33-c): the path is the test's own
+        mem_free(command);
     }
     open_store(f);
     struct model seen = scan(f->store, NULL, 0, KEYS, false);

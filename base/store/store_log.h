@@ -1,0 +1,38 @@
+/*
+ * Reads a LevelDB write-ahead log or manifest, and tells an unfinished write from damage.
+ *
+ *   file      blocks of 32 kB; fewer than 7 bytes at the end of one are padding
+ *   block     fragment ...
+ *   fragment  crc u32 LE, masked, of type and data | length u16 LE |
+ *             type u8: 1 a whole record, 2 its first part, 3 a middle one, 4 the last | data
+ */
+#ifndef BASE_STORE_LOG_H
+#define BASE_STORE_LOG_H
+
+#include "base/slice.h"
+#include "base/status.h"
+
+enum store_log_end {
+    STORE_LOG_DAMAGED, /* No power failure leaves such a record. */
+    STORE_LOG_GAP,     /* Records follow a torn one, which is damage if each of them was synced. */
+    STORE_LOG_TORN,    /* The last record is short, or has sectors that were never written. */
+    STORE_LOG_WHOLE,
+};
+
+struct store_log_reading {
+    /* Gets each valid record. Its error ends the reading. May be NULL. */
+    struct status *(*take)(void *ctx, struct slice record);
+    /* Whether a fragment, so many bytes behind the last valid record, can begin a later one. The
+     * values of rows may imitate fragments. NULL accepts all. */
+    bool (*may_follow)(void *ctx, struct slice data, size_t distance);
+    void *ctx;
+
+    enum store_log_end end;
+    uint64_t valid_bytes; /* of the content, up to the end of the last valid record */
+};
+
+struct status *store_log_read(const char *path, struct store_log_reading *r) STATUS_MUST_CHECK;
+/* The error for an errno of base/disk/file.h. */
+struct status *store_file_error(const char *path, int error) STATUS_MUST_CHECK;
+
+#endif
