@@ -175,6 +175,8 @@ void pace_end_looks(struct router *r);
 
 /* The wall clock time of the last rescue that the cluster or the archive (may be NULL) knows; or 0. */
 int64_t archive_rescued_ms(struct router *r, const Sherd__V1__ArchiveDesc *x);
+/* Whether a replica was found to have diverged after the last full backup began. */
+bool archive_may_have_wrong_rows(struct router *r, const Sherd__V1__ArchiveDesc *x);
 int64_t archive_lag_ms(struct router *r, const Sherd__V1__ArchiveDesc *x);
 /* Adds to the change that the cluster is unhealthy without an archive, until BACKUP NOT NEEDED. */
 void archive_expect(struct ddl *d, const char *why);

@@ -14,6 +14,7 @@
 #include "base/mem.h"
 #include "base/metrics_transient.h"
 #include "metadata/buckets.h"
+#include "metadata/replica_check.h"
 #include "metadata/rescue.h"
 #include "metadata/timestamps.h"
 
@@ -230,12 +231,34 @@ static bool is_rescued_since_full(struct router *r, const Sherd__V1__ArchiveDesc
            !rescue_is_pending(r->meta);
 }
 
+static bool see_divergence(void *ctx, struct slice key, struct slice value, uint64_t mod_revision)
+{
+    (void)key;
+    (void)mod_revision;
+    SCOPED_ARENA(a);
+    int64_t *last_ms = ctx;
+    Sherd__V1__Divergence *d = NULL;
+    if (!status_consume(pb_unpack(&sherd__v1__divergence__descriptor, a, value, (void **)&d)) &&
+        d->replica_id != 0 && (int64_t)d->found_at_ms > *last_ms) {
+        *last_ms = (int64_t)d->found_at_ms;
+    }
+    return true;
+}
+
+bool archive_may_have_wrong_rows(struct router *r, const Sherd__V1__ArchiveDesc *x)
+{
+    int64_t last_ms = 0;
+    meta_scan(r->meta, slice_str(META_PREFIX_DIVERGED), see_divergence, &last_ms);
+    return last_ms > x->last_full_ms && last_ms <= loop_wall_ms(r->loop);
+}
+
 static bool is_full_due(struct router *r, const Sherd__V1__ArchiveDesc *x)
 {
     return x->full_job == 0 &&
            (x->full_error[0] == '\0' || since_ms(r, x->full_tried_ms) >= RETRY_MS) &&
            (x->last[0] == '\0' || x->chain_length >= CHAIN_MAX || is_rescued_since_full(r, x) ||
-            archive_needs_full(x) || loop_wall_ms(r->loop) >= next_full_ms(x));
+            archive_needs_full(x) || archive_may_have_wrong_rows(r, x) ||
+            loop_wall_ms(r->loop) >= next_full_ms(x));
 }
 
 static bool are_changes_due(struct router *r, const Sherd__V1__ArchiveDesc *x)

@@ -269,7 +269,8 @@ static struct status *backup_archive(struct ddl *d, struct statement *s)
 {
     Sherd__V1__ArchiveDesc *x;
     TRY(archive_read(d, s->c.archive, &x));
-    bool is_full = s->c.is_full || x->last[0] == '\0' || archive_needs_full(x);
+    bool is_full = s->c.is_full || x->last[0] == '\0' || archive_needs_full(x) ||
+                   archive_may_have_wrong_rows(d->router, x);
     uint64_t job = is_full ? x->full_job : x->job;
     if (job != 0) {
         return job_await_end(d, job);

@@ -5,6 +5,7 @@ import ctypes
 import glob
 import json
 import os
+import tempfile
 import threading
 
 import psycopg2
@@ -176,7 +177,7 @@ def in_the_background(c):
 
 
 def two_shards(stack):
-    c = stack.enter_context(Servers(3, {"storage.replica_check_interval": "0s"}))
+    c = stack.enter_context(Servers(3, {"storage.replica_check_interval": "0s", "backup.directories": f"[{tempfile.gettempdir()}]"}))
     await_connected(c)
     conn = c.connect(1)
     query(conn, "CREATE TABLE t (id int PRIMARY KEY, v text)")
@@ -197,13 +198,27 @@ def wrong_rows_are_found(stack):
     in_the_background(c)
 
 
+def later_backups_have_the_right_row(stack):
+    c = two_shards(stack)
+    plant_in(c, 3)
+    c.says(f"shard lead {SHARD} --node 3", 0)
+    conn = c.connect(1)
+    query(conn, f"CREATE ARCHIVE a TO 'file://{tempfile.mkdtemp()}'")
+    expect(query(conn, "SELECT v FROM t WHERE id = 700") != [("right-700-",)], "the backup has not read the planted row")
+    c.says("check --replicas", 1)
+    await_that(lambda: kept_copies(c[3]), "the replica has stopped")
+    query(conn, "BACKUP a")
+    query(conn, "RESTORE TABLE t AS back FROM a")
+    expect(query(conn, "SELECT v FROM back WHERE id = 700") == [("right-700-",)], "later backups keep the wrong row")
+
+
 def plant_in(c, *nodes):
     for node in nodes:
         c[node].stop()
         plant(c[node], RIGHT, b"wrong-700-")
         c.start(node)
     await_connected(c)
-    c.await_status(lambda s: [n["state"] for n in s["nodes"]] == ["up"] * 4, "all nodes are up")
+    c.await_status(lambda s: [n["state"] for n in s["nodes"]] == ["up"] * len(c), "all nodes are up")
 
 
 def moves_compare_first(stack):
@@ -228,7 +243,7 @@ def a_copy_is_no_witness(stack):
     c = two_shards(stack)
     c.says("shard balance off", 0)
     c.join(4)
-    c.await_status(lambda s: [n["state"] for n in s["nodes"]] == ["up"] * 4, "all nodes are up")
+    c.await_status(lambda s: [n["state"] for n in s["nodes"]] == ["up"] * len(c), "all nodes are up")
     c.says(f"shard move {SHARD} --from 1 --to 4", 0)
     plant_in(c, 3, 4)
     undecided = "on node 2 differ from those of node", "may be copies of each other", "Nothing is repaired"
@@ -283,4 +298,5 @@ def wrong_metadata_is_found(stack):
 
 
 if __name__ == "__main__":
-    raise SystemExit(run([wrong_rows_are_found, moves_compare_first, a_copy_is_no_witness, wrong_metadata_is_found]))
+    raise SystemExit(run([wrong_rows_are_found, later_backups_have_the_right_row, moves_compare_first,
+                          a_copy_is_no_witness, wrong_metadata_is_found]))
