@@ -2,9 +2,14 @@
 
 set(SHERD_PYTHON /usr/bin/python3) # Debian's own interpreter: the packaged psycopg2 and grpcio belong to it.
 set(quick_list ${CMAKE_SOURCE_DIR}/test/quick.txt)
+set(kind_table ${CMAKE_SOURCE_DIR}/test/kinds.txt)
 set(cost_table ${CMAKE_SOURCE_DIR}/test/costs/costs.txt)
-set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${quick_list} ${cost_table})
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${quick_list} ${kind_table} ${cost_table})
 file(STRINGS ${quick_list} SHERD_QUICK_TESTS REGEX "^[a-z]")
+foreach(kind timing failover disk long)
+  file(STRINGS ${kind_table} SHERD_TESTS_${kind} REGEX "^[a-z0-9_]+ +${kind}")
+  list(TRANSFORM SHERD_TESTS_${kind} REPLACE " .*" "")
+endforeach()
 file(STRINGS ${cost_table} rows REGEX "^[a-z]")
 foreach(row IN LISTS rows)
   string(REGEX REPLACE " +" ";" row "${row}")
@@ -39,7 +44,7 @@ function(sherd_test_entry name)
     endif()
     set(slots foreground:${share})
   endif()
-  list(PREPEND A_COMMAND ${SHERD_PYTHON} -IS ${CMAKE_SOURCE_DIR}/test/costs/measure.py ${CMAKE_BINARY_DIR}/costs/${name})
+  list(PREPEND A_COMMAND ${SHERD_PYTHON} -IS ${CMAKE_SOURCE_DIR}/test/lib/supervise.py --cost ${CMAKE_BINARY_DIR}/costs/${name} ${place})
   add_test(NAME ${name} COMMAND ${A_COMMAND})
   if(SHERD_COVERAGE)
     list(APPEND A_ENVIRONMENT LLVM_PROFILE_FILE=${CMAKE_BINARY_DIR}/profiles/${name}/%m%c.profraw)
@@ -71,8 +76,8 @@ function(sherd_sanitized_entry name)
 endfunction()
 
 # sherd_add_test(NAME [ALONE] COMMAND ... [NEEDS target ...] TIMEOUT s LABELS ... [ENVIRONMENT ...])
-# NEEDS says what has to be built for the test, so that scripts/test.sh -R NAME builds no more. ALONE is for a test that measures time
-# or load. The limit is there for what stands still: five times what the test needs on a quiet machine, or more.
+# NEEDS says what has to be built for the test, so that scripts/test.sh -R NAME builds no more. ALONE is for a test that others would
+# disturb. The limit is there for what stands still: five times what the test needs on a quiet machine, or more.
 # Unit tests and the tests of test/quick.txt get the label "quick".
 # Unit tests, fuzz targets, and the tests that have a row NAME.asan in test/costs/costs.txt also run with sanitizers. CI then leaves out
 # the run without them, unless that is quick or has a row too.
@@ -84,6 +89,13 @@ function(sherd_add_test name)
   endif()
   list(PREPEND A_COMMAND ${program})
   list(PREPEND A_ENVIRONMENT SHERD_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY} PYTHONDONTWRITEBYTECODE=1)
+  set(place)
+  if(name IN_LIST SHERD_TESTS_timing)
+    set(A_ALONE ON)
+    list(APPEND A_LABELS timing)
+  elseif(NOT name IN_LIST SHERD_TESTS_disk)
+    set(place --in-memory)
+  endif()
   set(is_sanitized OFF)
   if(SHERD_RUNS_CI AND (DEFINED SHERD_COST_${name}.asan OR "unit" IN_LIST A_LABELS OR "fuzz" IN_LIST A_LABELS))
     set(is_sanitized ON)
@@ -92,6 +104,8 @@ function(sherd_add_test name)
   if("unit" IN_LIST A_LABELS OR name IN_LIST SHERD_QUICK_TESTS)
     list(APPEND A_LABELS quick ci)
     list(APPEND A_ENVIRONMENT SHERD_QUICK_TEST=1) # test/integration/conda.py
+  elseif(name IN_LIST SHERD_TESTS_long)
+    list(APPEND A_LABELS long)
   elseif(DEFINED SHERD_COST_${name} OR NOT is_sanitized)
     list(APPEND A_LABELS ci)
   endif()

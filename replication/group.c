@@ -245,6 +245,12 @@ static void report_role(struct group *g)
         (role == GROUP_LEADER || role == GROUP_LEADER_READY) && was_leader && term == g->role_term;
     LOGD("raft", "group %llu replica %llu: role %d term %llu", (unsigned long long)g->id,
          (unsigned long long)g->replica_id, (int)role, (unsigned long long)term);
+    /* Term 2 is that of a group's first leader, and a handover disrupts its leader on purpose. */
+    if (role == GROUP_CANDIDATE && term != g->role_term && term > 2 &&
+        !g->raft.candidate_state.in_pre_vote && !g->raft.candidate_state.disrupt_leader) {
+        LOGI("raft", "group %llu: this node hears no leader, and stands for election in term %llu",
+             (unsigned long long)g->id, (unsigned long long)term);
+    }
     g->role = role;
     g->role_term = term;
     if (g->fsm->role_changed != NULL) {

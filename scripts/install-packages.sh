@@ -49,7 +49,7 @@ want=("${build[@]}")
 for arg in "$@"; do
     case $arg in
     --quick-tests) want+=("${quick_tests[@]}") ;;
-    --tests) want+=("${quick_tests[@]}" "${tests[@]}" "${lint[@]}" "${docs[@]}") ;;
+    --tests) want+=("${quick_tests[@]}" "${tests[@]}" "${upgrades[@]}" "${lint[@]}" "${docs[@]}") ;;
     --docs) want+=("${docs[@]}") ;;
     --lint) want+=("${lint[@]}") ;;
     --fuzz) want+=("${fuzz[@]}") ;;

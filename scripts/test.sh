@@ -37,8 +37,7 @@ exclude_label() {
     $is_joined || arguments+=(-LE "$1")
 }
 
-# Link-time optimization would add a minute to each run after an edit.
-log=$(cmake --preset release -DSHERD_LTO=OFF 2>&1) || { echo "$log"; exit 1; }
+log=$(cmake --preset release 2>&1) || { echo "$log"; exit 1; }
 
 packages=()
 case $mode in
@@ -92,6 +91,7 @@ if [ $status != 0 ]; then
          /^Test Failed\.$/ { print "\n--- " name; for (i = end > 28 ? end - 25 : 3; i < end; i++) print line[i] }' \
         $build/Testing/Temporary/LastTest.log
 fi
+awk '/^[0-9]+\/[0-9]+ Test: / { name = $3 } /^not judged/ { print name ": " $0 }' $build/Testing/Temporary/LastTest.log
 
 comm -23 <(list_tests) <(echo "$chosen") >$build/left-out.txt
 printf '\n%d tests were chosen, and %s. The command took %d min %d s.\n' "$(wc -l <<<"$chosen")" \
@@ -104,6 +104,6 @@ if [ "$mode" = quick ] && ! $is_chosen; then
     echo "                             applications, the browser, stored data, large data, most faults and most simulator seeds."
 fi
 if ! $is_chosen; then
-    echo "  scripts/test.sh --release  runs rolling upgrades, and hours of seeds, generated statements, chaos, fuzzing and hosts."
+    echo "  scripts/test.sh --release  runs more upgrades, and hours of seeds, generated statements, chaos, fuzzing and hosts."
 fi
 exit $status

@@ -67,7 +67,7 @@ size_t loop_run_deferred(struct loop *l, size_t max, const bool *stop);
 
 /* watchdog.c: on the loop's thread. *turn changes with each turn, which ends by the second call. */
 void watchdog_start(const volatile uint64_t *turn);
-void watchdog_turn_ended(uint64_t turn);
+void watchdog_turn_ended(uint64_t turn, uint64_t elapsed_ns);
 /* Before *turn goes. Nothing happens when another loop is watched. */
 void watchdog_stop(const volatile uint64_t *turn);
 

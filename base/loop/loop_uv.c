@@ -301,11 +301,12 @@ static void prepare_cb(uv_prepare_t *handle)
     }
     set_timer(u, now);
     l->is_now_old = true; /* the poll comes next, and its readers run inside it */
-    watchdog_turn_ended(u->turn++);
+    uint64_t turn_ns = u->woken_ns != 0 && now > u->woken_ns ? now - u->woken_ns : 0;
+    watchdog_turn_ended(u->turn++, turn_ns);
     if (has_worked) { /* A turn in which it has only stayed awake does not count. */
         count_busy(u, now);
     }
-    l->last_turn_ns = is_left && u->woken_ns != 0 ? now - u->woken_ns : 0;
+    l->last_turn_ns = is_left ? turn_ns : 0;
     u->woken_ns = 0;
     if (is_left != u->is_idle_on) {
         u->is_idle_on = is_left;

@@ -29,6 +29,7 @@
 
 #define TICK_MS 10
 #define LONG_MS 50
+#define BLOCKED_MS 250
 #define LOG_EACH_S 10
 #define FRAMES_MAX 40
 #define HANDLER_FRAMES 2 /* the handler's own, on top */
@@ -130,8 +131,13 @@ static void log_turn(int ms)
     buf_deinit(&text);
 }
 
-void watchdog_turn_ended(uint64_t turn)
+void watchdog_turn_ended(uint64_t turn, uint64_t elapsed_ns)
 {
+    /* A blocking call takes no processor time, so only the clock shows it. */
+    if (dog.is_on && elapsed_ns > ms_to_ns(BLOCKED_MS)) {
+        LOGI("loop", "during one iteration, the event loop served nothing else for %llu ms",
+             (unsigned long long)(elapsed_ns / ms_to_ns(1)));
+    }
     if (!dog.is_on || dog.frames == 0 || dog.turn != turn) {
         return;
     }

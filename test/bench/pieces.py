@@ -15,7 +15,7 @@ from concurrent.futures import ThreadPoolExecutor
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "integration"))
 from cluster import Cluster, query  # noqa: E402
 from neighbour import Neighbour  # noqa: E402
-from turns import long_turns  # noqa: E402
+from verdict import long_turns  # noqa: E402
 
 
 def proc(pid, name):

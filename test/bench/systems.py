@@ -15,6 +15,7 @@ import psycopg2
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "integration"))
 from cluster import Cluster, free_port_range  # noqa: E402
+from waiting import await_that  # noqa: E402
 
 PG = "/usr/lib/postgresql/15/bin"
 
@@ -56,11 +57,8 @@ class Postgres:
             self.start(i)
         self.psql("ALTER SYSTEM SET synchronous_standby_names = 'ANY 1 (s1,s2)'")
         self.psql("SELECT pg_reload_conf()")
-        end = time.monotonic() + 30
-        while self.psql("SELECT count(*) FROM pg_stat_replication WHERE sync_state = 'quorum'").strip() != "2":
-            if time.monotonic() > end:
-                raise RuntimeError("the standbys do not follow")
-            time.sleep(0.2)
+        await_that(lambda: self.psql("SELECT count(*) FROM pg_stat_replication WHERE sync_state = 'quorum'").strip() == "2",
+                   "the standbys follow")
         self.psql("CREATE DATABASE bench")
         return self
 

@@ -20,6 +20,7 @@ sys.path.insert(1, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 from net import Network, address  # noqa: E402
 from ports import free_port_range  # noqa: E402
 from slow_disk import SlowDisk, library  # noqa: E402
+from verdict import keep_logs  # noqa: E402
 from waiting import await_that  # noqa: E402
 
 BIN = os.path.abspath(os.environ.get("SHERD_BIN", "build/release/bin"))
@@ -244,6 +245,7 @@ class Cluster:
             d.destroy()
         if self.net is not None:
             self.net.down()
+        keep_logs(self.dir, kind is not None)
         shutil.rmtree(self.dir, ignore_errors=True)
 
     def node(self, number):

@@ -15,9 +15,6 @@ sherd_add_test(differential_stream COMMAND ${SHERD_PYTHON} ${CMAKE_SOURCE_DIR}/t
 sherd_add_test(differential_forwarded COMMAND ${SHERD_PYTHON} ${CMAKE_SOURCE_DIR}/test/differential/combined/run.py --cases 4 --seed 100
   --nodes 3 --switches forward_calls
   NEEDS sherd sherdd TIMEOUT 300 LABELS sql)
-sherd_add_test(differential_switched COMMAND ${SHERD_PYTHON} ${CMAKE_SOURCE_DIR}/test/differential/switched.py --sample 6 --seed 2
-  plpgsql routines triggers writes django crdb
-  NEEDS sherd sherdd TIMEOUT 1200 LABELS sql)
 sherd_add_test(differential_joins COMMAND ${SHERD_PYTHON} ${CMAKE_SOURCE_DIR}/test/differential/joins.py --major 15 17
   NEEDS sherd sherdd TIMEOUT 1200 LABELS sql)
 sherd_add_test(differential_call_order COMMAND ${SHERD_PYTHON} ${CMAKE_SOURCE_DIR}/test/differential/call_order.py

@@ -188,7 +188,6 @@ def main():
     parser.add_argument("--jobs", type=int, default=SEEDS_OF_A_CLUSTER, help="seeds at a time")
     parser.add_argument("--verbose", action="store_true")
     options = parser.parse_args()
-    os.environ.setdefault("SHERD_ELECTION_MS", "5000")
     os.environ.setdefault("SHERDD_NODE_LOW_LATENCY", "false")  # A loop that polls would take a processor from the other programs.
     if "TMPDIR" not in os.environ and os.access("/dev/shm", os.W_OK):  # Waiting for a disk would take most of the time.
         tempfile.tempdir = "/dev/shm"

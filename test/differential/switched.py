@@ -36,7 +36,7 @@ TESTS = {
 def run(name, combinations):
     """Returns whether the test has passed. A suite takes all combinations at once, since it first runs without any."""
     program, *arguments = TESTS[name].split()
-    environment = {"SHERD_ELECTION_MS": "5000", **os.environ}
+    environment = dict(os.environ)
     if is_suite(name):
         arguments += ["--switches", ",".join(combinations)]
     else:

@@ -4,17 +4,11 @@ set(SHERD_RUN ${CMAKE_CURRENT_SOURCE_DIR}/run)
 # Each script test_*.py in the folders here is a test, with these arguments.
 set(test_drivers_arguments test_sqlalchemy.py test_psycopg3.py test_asyncpg.py JdbcTest.java node_test.js)
 set(test_interfaces_arguments test_grpc.py test_ddl.py test_catalog.py)
-# These measure time or load.
-set(measuring test_calls test_disk_stall test_load_split test_overload test_slow_disk test_stopwatch)
 file(GLOB scripts CONFIGURE_DEPENDS */test_*.py)
-list(FILTER scripts EXCLUDE REGEX "/test_(install|upgrade)\\.py$") # test_upgrade builds earlier releases, so it is in test/long.
+list(FILTER scripts EXCLUDE REGEX "/test_(install|upgrade)\\.py$")
 foreach(script IN LISTS scripts)
   get_filename_component(name ${script} NAME_WE)
-  set(alone)
-  if(name IN_LIST measuring)
-    set(alone ALONE)
-  endif()
-  sherd_add_test(${name} ${alone} COMMAND ${SHERD_RUN} ${name} ${${name}_arguments} NEEDS sherd sherdd sherd_shared TIMEOUT 1200
+  sherd_add_test(${name} COMMAND ${SHERD_RUN} ${name} ${${name}_arguments} NEEDS sherd sherdd sherd_shared TIMEOUT 1200
     LABELS integration)
 endforeach()
 
@@ -23,4 +17,9 @@ foreach(major 17 18)
     NEEDS sherd sherdd TIMEOUT 1200 LABELS integration)
 endforeach()
 sherd_add_test(test_install COMMAND ${SHERD_RUN} test_install NEEDS product TIMEOUT 1200 LABELS integration)
+# A rolling upgrade from the first release, which is the quickest to build. It needs the libraries of Debian 12.
+sherd_add_test(test_upgrade COMMAND ${SHERD_RUN} test_upgrade NEEDS sherd sherdd TIMEOUT 1200 LABELS upgrade)
+if(NOT debian_12)
+  set_property(TEST test_upgrade PROPERTY DISABLED ON)
+endif()
 sherd_add_test(unicode_table COMMAND ${SHERD_PYTHON} ${CMAKE_SOURCE_DIR}/scripts/unicode_table.py --check TIMEOUT 60 LABELS sql)

@@ -2,6 +2,7 @@
 
 The binaries come from SHERD_BIN (a directory). Servers end by `sherd local down`, by pid, whatever happens.
 """
+import contextlib
 import os
 import shutil
 import subprocess
@@ -11,8 +12,9 @@ import time
 import psycopg2
 
 import switches
+import verdict
 from ports import free_port_range, give_back
-from turns import check_turns
+from waiting import await_that
 
 BIN = os.environ.get("SHERD_BIN", "build/release/bin")
 
@@ -33,23 +35,24 @@ PATIENT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib", 
 
 
 class Cluster:
-    """binaries: the directory of another build. With SHERD_ELECTION_MS its leaders may be silent for so long: a test that is not about
-    elections meets none, however busy the machine is."""
+    """binaries: the directory of another build."""
 
     def __init__(self, nodes=3, binaries=None, postgres=15):
         self.nodes, self.binaries = nodes, binaries or BIN
         self.flags = [] if postgres == 15 else ["--postgres", str(postgres)]
         self.dir = tempfile.mkdtemp(prefix="sherd-test-")
         self.port = free_port_range(nodes)
-        self.up_seconds = None
+        self.up_seconds, self.made = None, time.monotonic()
 
     def cli(self, *args, check=True, timeout=90):
         server = os.environ.get("SHERDD", os.path.join(os.path.abspath(self.binaries), "sherdd"))
         env = share_cores(os.environ, self.nodes)
-        if "SHERD_ELECTION_MS" in env:
-            env.update(SHERDD=PATIENT, PATIENT_SHERDD=server)
-        r = subprocess.run([os.path.join(self.binaries, "sherd"), *args], capture_output=True, text=True, errors="replace", timeout=timeout,
-                           env=env)
+        if verdict.ELECTION_MS:
+            env.update(SHERDD=PATIENT, PATIENT_SHERDD=server, SHERD_ELECTION_MS=verdict.ELECTION_MS)
+        is_fault = args[:1] == ("local",) and {"kill", "start", "up", "down"} & {*args[1:2]} and os.path.exists(f"{self.dir}/cluster")
+        with verdict.fault() if is_fault else contextlib.nullcontext():
+            r = subprocess.run([os.path.join(self.binaries, "sherd"), *args], capture_output=True, text=True, errors="replace",
+                               timeout=timeout, env=env)
         if check and r.returncode != 0:
             raise RuntimeError(f"sherd {' '.join(args)}: exit {r.returncode}\n{r.stdout}{r.stderr}")
         return r
@@ -67,18 +70,8 @@ class Cluster:
 
     def __exit__(self, kind, value, trace):
         self.cli("local", "down", "--dir", self.dir, check=False)
-        if kind is not None:
-            for root, _, files in os.walk(self.dir):
-                for name in files:
-                    if name in ("error.log", "output"):
-                        path = os.path.join(root, name)
-                        with open(path, errors="replace") as f:
-                            text = f.read()[-3000:]
-                        if text:
-                            print(f"--- {path}\n{text}")
         try:
-            if kind is None:
-                check_turns(self.dir)
+            verdict.conclude(self.dir, self.made, kind is not None)
         finally:
             shutil.rmtree(self.dir, ignore_errors=True)
             give_back(self.port)
@@ -102,24 +95,12 @@ class Cluster:
         c.autocommit = autocommit
         return c
 
-    def connect_retry(self, node=1, seconds=20, **kw):
-        end = time.monotonic() + seconds
-        while True:
-            try:
-                return self.connect(node, **kw)
-            except psycopg2.Error:
-                if time.monotonic() > end:
-                    raise
-                time.sleep(0.02)
+    def connect_retry(self, node=1, seconds=60, **kw):
+        return await_that(lambda: self.connect(node, **kw), f"node {node} accepts a connection", seconds, tolerate=psycopg2.Error)
 
     def shard_leader(self, shard=2):
         """The node that leads the shard. Heartbeats report it, so a shard can serve statements before this is known."""
-        end = time.monotonic() + 120
-        while not (leader := self.reported_leader(shard)):
-            if time.monotonic() > end:
-                raise RuntimeError(f"no leader of shard {shard} was reported within 120 s")
-            time.sleep(0.02)
-        return leader
+        return await_that(lambda: self.reported_leader(shard), f"a leader of shard {shard} is reported", 120)
 
     def reported_leader(self, shard=2, ask=None):
         """Node that leads the shard, by a node that is up; 0 when unknown."""

@@ -3,10 +3,9 @@ import contextlib
 import fcntl
 import os
 import socket
-import tempfile
 import threading
 
-LOCKS = tempfile.gettempdir()  # also for a test that then keeps its own files elsewhere
+LOCKS = "/tmp"  # All tests share them, and each has a TMPDIR of its own.
 _kept = {}  # by first port, the locks of this process
 _choosing = threading.Lock()
 

@@ -109,7 +109,7 @@ class Postgres:
         self.dir = tempfile.mkdtemp(prefix="pg-test-")
         shutil.chown(self.dir, "postgres", "postgres")
         self.port = free_port_range(1)
-        self.run(f"{self.bin}/initdb", "-D", f"{self.dir}/data", "-A", "trust", "-U", "sherd", "--locale=C.UTF-8", "-N")
+        self.initialize()
         with open(f"{self.dir}/data/postgresql.conf", "a") as f:
             f.write(f"listen_addresses = '127.0.0.1'\nunix_socket_directories = '{self.dir}'\nfsync = off\n"
                     "default_transaction_isolation = 'serializable'\n")
@@ -117,6 +117,18 @@ class Postgres:
         self.run(f"{self.bin}/pg_ctl", "-D", f"{self.dir}/data", "-w", "-l", f"{self.dir}/log", "-o", f"-p {self.port}", "start")
         self.run("psql", "-X", "-h", "127.0.0.1", "-p", str(self.port), "-U", "sherd", "-d", "postgres", "-c", "CREATE DATABASE sherd")
         return self
+
+    def initialize(self):
+        """A plain oracle copies the result of an earlier initdb. The others may replicate, and need their own system identifier."""
+        kept = os.path.join(os.path.dirname(__file__), "../../build", f"initdb-{os.stat(f'{self.bin}/postgres').st_ctime_ns}.tar")
+        if os.path.exists(kept) and not self.settings:
+            subprocess.run(["tar", "-C", self.dir, "-xf", kept], check=True)
+            return
+        self.run(f"{self.bin}/initdb", "-D", f"{self.dir}/data", "-A", "trust", "-U", "sherd", "--locale=C.UTF-8", "-N")
+        if not self.settings:
+            os.makedirs(os.path.dirname(kept), exist_ok=True)
+            subprocess.run(["tar", "-C", self.dir, "-cf", f"{kept}.{self.port}", "data"], check=True)
+            os.rename(f"{kept}.{self.port}", kept)
 
     def run(self, *args):
         r = subprocess.run(["runuser", "-u", "postgres", "--", *args], capture_output=True, text=True, cwd="/")

@@ -4,7 +4,6 @@ cluster.py's Cluster is the counterpart that goes through `sherd local`.
 """
 import os
 import re
-import select
 import shutil
 import signal
 import subprocess
@@ -14,21 +13,13 @@ import urllib.request
 
 import psycopg2
 
+import verdict
 from cluster import BIN, free_port_range, share_cores
 from ports import give_back
-from turns import check_turns
+from waiting import Failed, await_that, expect
 
 SHERDD = os.path.abspath(os.path.join(BIN, "sherdd"))
 PORTS = ("sql", "grpc", "raft", "http")
-
-
-class Failed(Exception):
-    """What was seen is not what must be."""
-
-
-def expect(condition, text):
-    if not condition:
-        raise Failed(text)
 
 
 def expect_text(text, *parts):
@@ -69,10 +60,10 @@ class Server:
                        "storage.data_dir": os.path.join(self.dir, "data"), "log.dir": os.path.join(self.dir, "log")}
         self.values["cluster.initial"] = (f"[{{node: 1, host: 127.0.0.1, grpc_port: {self.ports['grpc']}, "
                                           f"raft_port: {self.ports['raft']}}}]")
-        if "SHERD_ELECTION_MS" in os.environ:  # Splits and moves by load would depend on the machine's speed.
-            self.values["cluster.follow_after"] = "0s"
+        if verdict.ELECTION_MS:
+            self.values["raft.election_ms"] = verdict.ELECTION_MS
         self.values.update(values or {})
-        self.process = None
+        self.process, self.made = None, time.monotonic()
         self.output = os.path.join(self.dir, "output")
         self.environment = dict(os.environ)
         self.prefix = []  # a command before the server's
@@ -101,6 +92,8 @@ class Server:
         config = config or self.config()
         nodes = 3 if self.values.get("cluster.join") else str(self.values.get("cluster.initial")).count("node:")
         environment = share_cores(self.environment, nodes) if nodes > 1 else self.environment
+        if os.path.exists(f"{self.values.get('storage.data_dir')}/identity"):
+            verdict.note_fault()
         with open(self.output, "w") as out:
             self.process = subprocess.Popen([*self.prefix, self.binary, "--config", config], stdin=subprocess.DEVNULL,
                                             stdout=out, stderr=subprocess.STDOUT, env=environment, user=self.user)
@@ -119,15 +112,8 @@ class Server:
     def start(self, seconds=30):
         """Returns when the server says that it is ready."""
         self.spawn()
-        end = time.monotonic() + seconds
-        fd = os.pidfd_open(self.process.pid)
-        try:
-            while "sherdd: ready" not in self.text():
-                ended, _, _ = select.select([fd], [], [], 0.01)
-                expect(not ended, f"the server ended with {self.process.poll()}:\n{self.text()}")
-                expect(time.monotonic() < end, f"the server is not ready within {seconds} s:\n{self.text()}")
-        finally:
-            os.close(fd)
+        await_that(lambda: "sherdd: ready" in self.text() or not self.is_up(), lambda: f"the server is ready:\n{self.text()}", seconds)
+        expect("sherdd: ready" in self.text(), f"the server ended with {self.process.poll()}:\n{self.text()}")
         return self
 
     def refuses(self, *parts, config=None, code=1, seconds=30):
@@ -165,8 +151,7 @@ class Server:
             self.process.kill()
             self.process.wait()
         try:
-            if kind is None:
-                check_turns(self.dir)
+            verdict.conclude(self.dir, self.made, kind is not None)
         finally:
             if self.is_own_dir:
                 shutil.rmtree(self.dir, ignore_errors=True)
@@ -179,14 +164,3 @@ def metric(http_port, name):
     found = re.findall(rf"^{re.escape(name)}(?:{{[^}}]*}})? (\S+)$", text, re.M)
     expect(found, f"there is no metric {name}")
     return sum(float(v) for v in found)
-
-
-def await_that(condition, what, seconds=20):
-    """Asks again until it holds: for what nothing tells of."""
-    end = time.monotonic() + seconds
-    while True:
-        value = condition()
-        if value:
-            return value
-        expect(time.monotonic() < end, f"not within {seconds} s: {what}")
-        time.sleep(0.02)

@@ -16,7 +16,7 @@ def await_that(condition, what, seconds=60, tolerate=(), interval=0.02):
 
     `what` describes the awaited state. It may be a function, which is called only on failure. The default deadline only guards against
     standing still: pass a shorter one only where the time is what is tested."""
-    end = time.monotonic() + seconds
+    begin = time.monotonic()
     while True:
         last_error = ""
         try:
@@ -24,6 +24,6 @@ def await_that(condition, what, seconds=60, tolerate=(), interval=0.02):
                 return value
         except tolerate as e:
             last_error = f" ({type(e).__name__}: {e})"
-        if time.monotonic() >= end:
+        if time.monotonic() >= begin + seconds:
             raise Failed(f"not within {seconds} s: {what() if callable(what) else what}{last_error}")
-        time.sleep(interval)
+        time.sleep(max(interval, min((time.monotonic() - begin) / 10, 0.2)))  # Many conditions start a process.

@@ -21,6 +21,7 @@ class Writer(threading.Thread):
     def run(self):
         conn, turn = None, 0
         while not self.stop:
+            time.sleep(0.002)  # Otherwise it takes a core for as long as its test waits.
             n = self.next
             try:
                 if conn is None:

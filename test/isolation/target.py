@@ -18,6 +18,8 @@ import psycopg2.extensions
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "integration"))
 from cluster import BIN, Cluster, free_port_range  # noqa: E402
 from postgres import PG  # noqa: E402
+from verdict import keep_logs  # noqa: E402
+from waiting import Failed, await_that  # noqa: E402
 
 STEP_SECONDS = 30
 
@@ -140,22 +142,17 @@ class Dev(Sherd):
     def __enter__(self):
         self.dir = tempfile.mkdtemp(prefix="sherd-isolation-", dir="/dev/shm" if os.path.isdir("/dev/shm") else None)
         self.port = free_port_range(1)
-        self.log = open(os.path.join(self.dir, "out"), "w+")
+        self.log = open(os.path.join(self.dir, "output"), "w+")
         # The same order of events needs a shard that no load moves or splits under open transactions.
         environment = {"SHERD_LOOPS": "1", "SHERDD_CLUSTER_FOLLOW_AFTER": "0s", **os.environ}
         self.process = subprocess.Popen(
             [os.path.join(BIN, "sherdd"), "--dev", "--data", os.path.join(self.dir, "data"), "--sql-port", str(self.port)],
             stdout=self.log, stderr=subprocess.STDOUT, env=environment)
-        end = time.monotonic() + 30
-        while True:
-            try:
-                self.controls = [self.connect()]
-                break
-            except psycopg2.OperationalError:
-                if self.process.poll() is not None or time.monotonic() > end:
-                    self.__exit__(RuntimeError)
-                    raise
-                select.select([], [], [], 0.02)
+        try:
+            self.controls = [await_that(self.connect, "the server accepts a connection", tolerate=psycopg2.OperationalError)]
+        except Failed:
+            self.__exit__(Failed)
+            raise
         self.control = self.controls[0]
         return self
 
@@ -170,6 +167,7 @@ class Dev(Sherd):
         if kind is not None or self.process.returncode not in (0, -signal.SIGTERM):
             self.log.seek(0)
             print(f"--- sherdd ended with {self.process.returncode}\n{self.log.read()[-6000:]}")
+        keep_logs(self.dir, False)
         shutil.rmtree(self.dir, ignore_errors=True)
 
     def params(self, _):

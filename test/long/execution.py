@@ -40,7 +40,7 @@ def with_descendants(pids):
 
 
 def end_processes(process):
-    """First lets the test remove its mounts and namespaces. Detached servers are found too, because measure.py adopts them."""
+    """First lets the test remove its mounts and namespaces. Detached servers are found too, because supervise.py adopts them."""
     pids = with_descendants({process.pid})
     os.killpg(process.pid, signal.SIGINT)
     deadline = time.monotonic() + CLEANUP_SECONDS
@@ -67,7 +67,7 @@ def run_command(piece, seed, checkout, log, stop):
                    "PATH": f"{programs}:{os.environ['PATH']}", "PYTHONDONTWRITEBYTECODE": "1"}
     print("$", piece.command.replace("$SEED", str(seed)).replace("$COUNT", str(piece.seeds)), file=log, flush=True)
     cost = pathlib.Path(log.name).with_suffix(".cost")
-    process = subprocess.Popen([sys.executable, ROOT / "test/costs/measure.py", cost, "bash", "-ec", piece.command], cwd=checkout,
+    process = subprocess.Popen([sys.executable, ROOT / "test/lib/supervise.py", "--cost", cost, "bash", "-ec", piece.command], cwd=checkout,
                                env=environment, stdin=subprocess.DEVNULL, stdout=log, stderr=log, process_group=0)
     limit = 5 * piece.seconds
     deadline = time.monotonic() + limit

@@ -183,7 +183,6 @@ def main():
     parser.add_argument("--major", type=int, choices=(15, 17), default=15, help="the version of PostgreSQL, which sherd then speaks as")
     options = parser.parse_args()
     programs(options.major)  # Without them the test ends here.
-    os.environ.setdefault("SHERD_ELECTION_MS", "5000")  # an election would cause a 40001
     os.environ.setdefault("SHERDD_NODE_LOW_LATENCY", "false")  # a loop that polls would take a processor from the other programs
     if "TMPDIR" not in os.environ and os.access("/dev/shm", os.W_OK):  # waiting for a disk would take most of the time
         tempfile.tempdir = "/dev/shm"

@@ -98,7 +98,7 @@ def await_lead(nodes):
 
 
 def cluster(stack, follow_after):
-    nodes = stack.enter_context(Servers(3, {"cluster.follow_after": follow_after, "raft.election_ms": 3000, "node.loops": 1}))
+    nodes = stack.enter_context(Servers(3, {"cluster.follow_after": follow_after, "node.loops": 1}))
     for node in nodes.values():
         await_probe(node, "/ready", 200)
     return nodes

@@ -10,9 +10,9 @@ import shutil
 import subprocess
 import sys
 import tempfile
-import time
 
 from cluster import BIN, Cluster, query
+from waiting import await_that
 
 ROOT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "..")
 EXAMPLES = os.path.join(ROOT, "examples")
@@ -97,11 +97,8 @@ def main():
         query(holder, "SELECT FROM accounts WHERE id = 2 FOR UPDATE")
         running = start_all(cluster, programs)
         try:
-            deadline = time.monotonic() + 50
-            while query(db, "SELECT count(*) FROM pg_stat_activity WHERE pid / 1000000 = 1 AND wait_event = 'transactionid'") \
-                    != [(len(programs),)]:
-                assert time.monotonic() < deadline and all(p.poll() is None for p in running.values()), "a program does not wait"
-                time.sleep(0.05)
+            waiting = "SELECT count(*) FROM pg_stat_activity WHERE pid / 1000000 = 1 AND wait_event = 'transactionid'"
+            await_that(lambda: query(db, waiting) == [(len(programs),)], "all programs wait")
             cluster.kill(1)
             holder.close()
             expect_all(running, "made|was already made")

@@ -2,7 +2,7 @@
 """Statements of any depth or length get an answer or a refusal, and the session goes on.
 
 test_depth.py [--all] [CASE...]. Each nesting construct is tried at depths that grow until it is stopped. With --all the depth at which the
-refusals begin is found by bisection too, which takes minutes. No turn of the server's loop may be long meanwhile (turns.py)."""
+refusals begin is found by bisection too, which takes minutes. No turn of the server's loop may be long meanwhile (verdict.py)."""
 import sys
 
 import psycopg2

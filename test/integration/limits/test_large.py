@@ -13,7 +13,7 @@ import psycopg2
 
 from cluster import Cluster, query
 from server import await_that, expect, metric, run_cases
-from turns import long_turns
+from verdict import long_turns
 
 ROWS, WIDTH = 2000, 2000
 ROW_MB = int(sys.argv[1]) if len(sys.argv) > 1 else 9

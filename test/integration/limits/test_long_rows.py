@@ -15,7 +15,7 @@ from collections import Counter
 
 from cluster import Cluster
 from server import expect, run_cases
-from turns import long_turns
+from verdict import long_turns
 from wire import Wire, fields
 
 MB = int(sys.argv[1]) if len(sys.argv) > 1 else 5

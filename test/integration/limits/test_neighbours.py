@@ -1,18 +1,17 @@
 #!/usr/bin/python3
-"""Large statements beside a client with small ones. The test fails if a server's loop takes a long turn (turns.py), or if a small
-statement waits for long while the machine has not stalled. test_neighbours.py [CASE...]; SHERD_LONGEST_TURN_MS=100 suits a release build
-on a quiet machine."""
+"""Large statements beside a client with small ones. No loop takes a long turn (verdict.py), and no small statement
+waits for long. test_neighbours.py [CASE...]"""
 import io
 import sys
 
 import psycopg2
 
+import verdict
 from neighbour import Neighbour
 from server import Server, expect, run_cases
 from limits.test_survival import MEMORY, NO_FILES, run, sqlstate
-from stopwatch import Stopwatch
 
-LONGEST_WAIT_SECONDS = 10  # A loop that is blocked uses no CPU time, so turns.py does not see it.
+LONGEST_WAIT_SECONDS = 10
 
 
 def beside(prepare, work, values=None):
@@ -22,13 +21,11 @@ def beside(prepare, work, values=None):
             conn = s.connect()
             for sql in prepare:
                 run(conn, sql)
-            clock = Stopwatch()
             with Neighbour(s.ports["sql"]) as n:
                 work(conn)
-            clock.stop()
             expect(n.count > 0, "the neighbour has done nothing")
-            longest = max((clock.between(*wait) for wait in n.slow), default=0)
-            expect(longest < LONGEST_WAIT_SECONDS, f"a small statement waited for {longest:.1f} s")
+            for wait in n.slow:
+                verdict.expect_within(LONGEST_WAIT_SECONDS, *wait, "a small statement")
             return f"{n.worst_ms} ms at most, {n.median_ms} ms as a rule"
     return case
 

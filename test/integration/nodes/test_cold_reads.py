@@ -120,15 +120,16 @@ def scans_leave_looked_up_rows_in_the_cache(on, _):
         on.ask("".join(f"SELECT body FROM filler WHERE id = {id};" * 3 for id in range(1, ROWS // 2, 300)))
         return (on.disk.counts("warm") - before)["reads"]
 
-    def attempt():
-        on.evict()
-        reads_of_lookups()
-        before = on.disk.counts("scan")
-        on.ask("SET sherd.column_cache = off; SELECT count(body) FROM t WHERE id < 14000")
-        ahead = (on.disk.counts("scan") - before)["read_bytes"]
-        on.ask("SELECT length(body) FROM t ORDER BY id DESC")
-        return ahead > 500000 and reads_of_lookups() <= 3
-    expect(any(attempt() for _ in range(5)), "the scans displace the rows, or do not read ahead")  # A flush may spoil an attempt.
+    on.evict()
+    on.server.stop()  # A start flushes the memtable. A later flush could replace the files whose blocks are cached.
+    on.server.start()
+    on.evict()
+    reads_of_lookups()
+    before = on.disk.counts("scan")
+    on.ask("SET sherd.column_cache = off; SELECT count(body) FROM t WHERE id < 14000")
+    expect((on.disk.counts("scan") - before)["read_bytes"] > 500000, "the scan does not read ahead")
+    on.ask("SELECT length(body) FROM t ORDER BY id DESC")
+    expect(reads_of_lookups() <= 3, "the scans displace the rows")
 
 
 def a_cached_row_is_read_while_others_wait(on, _):

@@ -11,6 +11,7 @@ import time
 import urllib.error
 import urllib.request
 
+import verdict
 from cluster import BIN, query
 from server import await_that, expect, expect_text, run_cases
 from servers import Servers
@@ -23,11 +24,11 @@ PAUSE_MAX_S = 10  # A machine that is not busy needs less than 2. The fault last
 
 class SlowWriter(Writer):
     """It leaves the processor to the servers, and notes its longest pause."""
-    pause = 0.0
+    pause, paused_at = 0.0, 0.0
 
     def __setattr__(self, name, value):
         if name == "last" and value and self.last:
-            self.pause = max(self.pause, value - self.last)
+            self.pause, self.paused_at = max((self.pause, self.paused_at), (value - self.last, self.last))
             time.sleep(0.02)
         super().__setattr__(name, value)
 
@@ -74,13 +75,13 @@ def await_avoided(c, victim, state):
 
 
 def finish(c, writers=None):
-    pause = max(w.pause for w in writers or c.writers)
+    pause, begin = max((w.pause, w.paused_at) for w in writers or c.writers)
     for disk in c.disks.values():
         disk.resume()
         disk.set(sync_us=0)
     for w in c.writers:
         w.end()
-    expect(pause < PAUSE_MAX_S, f"a client has waited for {pause:.1f} s")
+    verdict.expect_within(PAUSE_MAX_S, begin, begin + pause, "the pause of a client")
     return f"{check_rows(c.connect(1), *c.writers)} rows, longest pause {pause:.1f} s, errors {[w.states for w in c.writers]}"
 
 
@@ -141,7 +142,7 @@ def all_slow_then_one(c):
 
 
 def run(case):
-    with Servers(3, {"cluster.follow_after": "0s", "raft.election_ms": 500}, start=False) as c:
+    with Servers(3, {"cluster.follow_after": "0s"}, start=False) as c:
         c.disks = {n: c.stack.enter_context(SlowDisk(c[n].data)) for n in NODES}
         for n in NODES:
             c[n].environment.update(c.disks[n].environment)
@@ -152,7 +153,8 @@ def run(case):
         c.writers = [SlowWriter(c, (n,), n * 10_000_000) for n in NODES]
         c.stack.callback(lambda: [setattr(w, "stop", True) for w in c.writers])
         await_writes(c)
-        return case(c)
+        with verdict.fault():
+            return case(c)
 
 
 if __name__ == "__main__":

@@ -10,6 +10,7 @@ import time
 
 import psycopg2
 
+import verdict
 from cluster import Cluster, query
 from server import await_that
 
@@ -71,27 +72,12 @@ def main():
             c.kill(leader)
             killed = time.monotonic()
             # The event: some write that began after the kill is acknowledged.
-            while True:
-                done = [t for w in writers for t in w.times[-3:] if t > killed + 0.05]
-                if done:
-                    break
-                if time.monotonic() > killed + 30:
-                    print("FAILED: no write within 30 s of the kill")
-                    return 1
-                time.sleep(0.005)
+            done = await_that(lambda: [t for w in writers for t in w.times if t > killed + 0.05], "a write after the kill")
             before = max((t for w in writers for t in w.times if t < killed + 0.05), default=at)
             gaps.append(min(done) - before)
+            verdict.expect_within(5, before, min(done), "the pause of writes")
             c.start(leader)
-            end = time.monotonic() + 20
-            while True:
-                try:
-                    query(c.connect(leader), "SELECT 1")
-                    break
-                except psycopg2.Error:
-                    if time.monotonic() > end:
-                        print(f"FAILED: node {leader} does not serve 20 s after its start")
-                        return 1
-                    time.sleep(0.05)
+            await_that(lambda: query(c.connect(leader), "SELECT 1"), f"node {leader} serves", tolerate=psycopg2.Error)
         for w in writers:
             w.stop = True
         for w in writers:

@@ -34,7 +34,7 @@ def work_until(conn, stop, number):
 
 
 def hot_shard_is_split_and_moved():
-    with Server(values={"node.loops": 2, "cluster.follow_after": "3s", "raft.election_ms": 3000}) as node:
+    with Server(values={"node.loops": 2, "cluster.follow_after": "3s"}) as node:
         node.environment |= {"SHERD_EAGER_LOAD": "1", "SHERD_LOOPS_SPREAD": "0"}
         node.environment.pop("SHERDD_CLUSTER_FOLLOW_AFTER", None)
         conn = node.start(PATIENCE).connect()

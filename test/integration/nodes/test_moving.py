@@ -22,7 +22,7 @@ def start(c, *numbers):
     for n in numbers:
         c[n].environment.update({f"SHERDD_PORTS_{name.upper()}": str(port) for name, port in c[1].ports.items()},
                                 SHERDD_CLUSTER_INITIAL=f"[{initial}]", SHERDD_SQL_PASSWORD="secret", SHERDD_SQL_SOCKET_DIR="off",
-                                SHERDD_RAFT_ELECTION_MS="2000")
+                                SHERDD_RAFT_ELECTION_MS=c[n].values["raft.election_ms"])
         flags = shlex.join([f"--set=node.id={n}", f"--set=node.host={c.hosts[n]}", f"--set=storage.data_dir={c[n].data}"])
         c[n].prefix = ["sh", "-c", f'exec "$0" {flags}']  # This drops --config.
         c[n].spawn()

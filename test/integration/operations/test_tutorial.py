@@ -25,6 +25,7 @@ import time
 from contextlib import closing
 from pathlib import Path
 
+import verdict
 from cluster import BIN, Cluster, query
 from ports import free_port_range
 
@@ -60,12 +61,18 @@ def tutorial():
     page = re.sub(r"\b75(\d\d)\b", lambda m: str(port + int(m[1])), page.replace("$PWD/build/release/bin", os.path.abspath(BIN)))
     steps = list(STEP.finditer(page))
     assert len(steps) == page.count("```sh") and sum(bool(step["shown"]) for step in steps) == page.count("```text") > 0
-    patience = {"SHERDD_RAFT_ELECTION_MS": os.environ["SHERD_ELECTION_MS"]} if "SHERD_ELECTION_MS" in os.environ else {}
-    with tempfile.TemporaryDirectory(prefix="sherd-test-") as home, subprocess.Popen(
+    patience = {"SHERDD_RAFT_ELECTION_MS": verdict.ELECTION_MS}
+    home = tempfile.mkdtemp(prefix="sherd-test-")  # supervise.py keeps it after a failure.
+    with subprocess.Popen(
             ["bash", "-eu"], stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, cwd=home,
             env={**os.environ, **patience, "TMPDIR": home}) as shell:
         run(shell, """trap '[ ! -d "${dir:-}" ] || sherd local down --dir "$dir" >/dev/null' EXIT""")
+        began = time.monotonic()
         for step in steps:
+            if "local down" in step["commands"]:
+                verdict.conclude(home, began, False)
+            elif "local kill" in step["commands"]:
+                verdict.note_fault()
             deadline = time.monotonic() + (180 if step["repeat"] else 0)
             while not shows(output := run(shell, step["commands"]), step["shown"]):
                 if time.monotonic() > deadline:

@@ -7,10 +7,9 @@ import os
 import subprocess
 import sys
 import threading
-import time
 
 from cluster import Cluster, query
-from server import metric
+from server import await_that, metric
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 CHINOOK = os.path.join(HERE, "..", "..", "..", "..", "shared", "data", "chinook", "Chinook_PostgreSql.sql")
@@ -35,9 +34,8 @@ def main():
             node = 2 + kills % 2  # not the one psql talks to
             c.kill(node)
             # The load goes on without it for a while: until some more of it is committed.
-            before, end = commits(c, 1), time.monotonic() + 30
-            while load.poll() is None and commits(c, 1) < before + 20 and time.monotonic() < end:
-                time.sleep(0.01)
+            before = commits(c, 1)
+            await_that(lambda: load.poll() is not None or commits(c, 1) >= before + 20, "the load goes on")
             c.start(node)
             c.connect_retry(node).close()
             kills += 1

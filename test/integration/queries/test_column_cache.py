@@ -496,7 +496,7 @@ def main():
     parser.add_argument("--branch", action="store_true")
     parser.add_argument("--seed", type=int, default=1)
     options = parser.parse_args()
-    os.environ.setdefault("SHERD_ELECTION_MS", "5000")  # A split or a move by load would change the ends of pages between two runs.
+    os.environ.setdefault("SHERDD_CLUSTER_FOLLOW_AFTER", "0s")  # A split by load would change the ends of pages between two runs.
     os.environ.setdefault("SHERD_LOOPS_SPREAD", "1")
     with Cluster(3 if options.long else 1) as cluster:
         w = World(cluster, options)

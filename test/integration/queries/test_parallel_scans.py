@@ -177,7 +177,6 @@ def leader_stops(w):
 
 
 def main():
-    os.environ.setdefault("SHERD_ELECTION_MS", "5000")
     os.environ.setdefault("SHERD_LOOPS", "4" if IS_LONG else "3")
     os.environ["SHERDD_CLUSTER_FOLLOW_AFTER"] = "0s"  # A split by load would move the ends of pages.
     with Cluster(3 if IS_LONG else 1) as cluster, contextlib.ExitStack() as stack:

@@ -16,7 +16,6 @@ import psycopg2
 
 from cluster import Cluster, query
 from server import await_that
-from stopwatch import Stopwatch
 
 POOL = ThreadPoolExecutor(16)
 HOLDER_S = 2  # A silent client's reservation ends after it has been waited for so long (PATIENCE_MS).
@@ -136,21 +135,13 @@ def waits(c):
     assert "wait by itself" in error.diag.message_hint
 
     # The second reader waits, and then sees what the first has written although its snapshot was older.
-    clock = Stopwatch()
-    for n in (10, 20, 30):
-        query(two, "BEGIN; SELECT count(*) FROM page WHERE id = 2")
-        query(one, "BEGIN")
-        query(one, "SELECT n FROM page WHERE slug = 'a'")
-        begin = time.monotonic()
-        reader = start_waiting(control, two, first, "SELECT n FROM page WHERE slug = 'a'")
-        query(one, f"UPDATE page SET n = {n} WHERE id = 1; COMMIT")
-        if time.monotonic() - begin < HOLDER_S or reader.result() == [(n,)]:
-            break
-        assert clock.between(begin, time.monotonic()) < HOLDER_S, "the server has stalled until the reservation ended"
-        query(two, "ROLLBACK")  # The machine has stalled until the reservation ended, so this round shows nothing.
-    clock.stop()
-    assert reader.result() == [(n,)]
-    query(two, f"UPDATE page SET n = {n + 1} WHERE id = 1; COMMIT")
+    query(two, "BEGIN; SELECT count(*) FROM page WHERE id = 2")
+    query(one, "BEGIN")
+    query(one, "SELECT n FROM page WHERE slug = 'a'")
+    reader = start_waiting(control, two, first, "SELECT n FROM page WHERE slug = 'a'")
+    query(one, "UPDATE page SET n = 10 WHERE id = 1; COMMIT")
+    assert reader.result() == [(10,)]
+    query(two, "UPDATE page SET n = 11 WHERE id = 1; COMMIT")
 
     # Writers wait too, on any node, for a row and for an absent key. Other readers and NOWAIT do not.
     for slug, write in (("a", "UPDATE page SET n = n + 1 WHERE id = 1"), ("c", "INSERT INTO page VALUES (3, 'c', 0)")):

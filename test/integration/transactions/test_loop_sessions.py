@@ -22,7 +22,7 @@ class Node(Server):
     """With in_turn, each new session goes to the next loop. Otherwise they are placed as in production."""
 
     def __init__(self, in_turn=True):
-        super().__init__(values={"node.loops": LOOPS, "audit.statements": "[write]", "raft.election_ms": 3000,
+        super().__init__(values={"node.loops": LOOPS, "audit.statements": "[write]",
                                  "cluster.follow_after": "0s"})
         self.values["backup.directories"] = f"[{self.dir}]"
         self.environment["SHERD_LOOPS_SPREAD"] = str(int(in_turn))

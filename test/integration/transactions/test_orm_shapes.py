@@ -325,7 +325,7 @@ class Load:
             query(self.control, transaction.tables.format(**tables_of(schema, transaction)))
         await_that(lambda: not query(self.control, "TABLE sherd_jobs"), "the buckets have their shards", 120)
         self.clients = [Client(cluster.sql_port(i % 3 + 1), i, settings) for i in range(CLIENTS)]
-        self.start = threading.Barrier(CLIENTS)
+        self.start, self.alone = threading.Barrier(CLIENTS), threading.Lock()
         self.committed, self.failures = [], []
         self.seconds = collections.Counter()
 
@@ -340,12 +340,21 @@ class Load:
             q("ROLLBACK")
             self.failures.append(f"{transaction.__name__}, round {q.round}: {e.args[0]} {e.args[1]}")
 
+    def announce_write(self, q):
+        """The previous shape has taught that nobody writes a login after reading it. The first such write may fail, as documented,
+        and how many of eight do is a race. So each client makes it alone."""
+        with self.alone:
+            self.run_one(q, work_then_touch_session)
+        self.start.wait()
+
     def run_client(self, q, rounds):
         mixed = q.rng.sample(self.shapes * rounds, len(self.shapes) * rounds)
         phases = [(transaction.__name__, enumerate([transaction] * rounds)) for transaction in self.shapes]
         try:
             for name, transactions in [*phases, ("mixed", ((rounds + i // 8, t) for i, t in enumerate(mixed)))]:
                 self.start.wait()
+                if name == work_then_touch_session.__name__:
+                    self.announce_write(q)
                 begin = time.monotonic()
                 for q.round, transaction in transactions:
                     self.run_one(q, transaction)

@@ -140,9 +140,8 @@ def unknown():
             txn = re.search(r"\b(\d+\.\d+)\b", detail or "")
             if txn is None:
                 raise RuntimeError(f"{name}: the error does not name the transaction: {detail!r}")
-            end = time.monotonic() + 40
-            while (now := status(asker, txn[1])) == "in progress" and time.monotonic() < end:
-                time.sleep(0.1)
+            await_that(lambda: status(asker, txn[1]) != "in progress", f"{name} has ended")
+            now = status(asker, txn[1])
             is_there = query(asker, see)[0][0]
             print(f"  {name}: {now}, rows there: {is_there}", flush=True)
             if now is not None:

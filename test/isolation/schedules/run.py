@@ -15,7 +15,7 @@ import time
 
 sys.path.insert(1, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "integration"))
 os.environ.setdefault("SHERD_LOOPS", "2")
-os.environ.setdefault("SHERD_ELECTION_MS", "5000")  # Only planned moves keep row locks.
+os.environ.setdefault("SHERDD_CLUSTER_FOLLOW_AFTER", "0s")  # A schedule decides itself when shards move.
 
 import cases  # noqa: E402
 import plans  # noqa: E402
