@@ -57,6 +57,7 @@ struct store {
     bool warms_at_random;
     struct store_map *map; /* or NULL */
     struct ldb *db; /* or NULL */
+    struct ldb_env *env; /* or NULL */
     struct ldb_shape *shape; /* or NULL */
     struct store_hot *hot; /* or NULL */
     struct ldb_cache *cache; /* or NULL */

@@ -274,6 +274,7 @@ struct status *store_leveldb_open(const char *path, const struct store_options *
     }
     s->base.map = ldb_env_map(s->env);
     s->base.db = s->db;
+    s->base.env = s->env;
     s->base.shape = ldb_env_shape(s->env);
     store_set_whole_files_bytes(&s->base, store_whole_files_bytes(&s->base));
     s->base.cache = ldb_cache_of(s->db);

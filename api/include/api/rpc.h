@@ -91,6 +91,7 @@ enum rpc_place {
     X(SHARD_LEASE, 57, lease_request, lease_reply, SHARD)                                          \
     X(SHARD_SET_BASES, 13, set_bases_request, empty, SHARD)                                        \
     X(SHARD_LAYER_READ, 14, layer_read_request, layer_read_reply, SHARD)                           \
+    X(SHARD_PATCH, 66, patch_request, patch_reply, SHARD)                                          \
     X(COORDINATOR_FORWARD, 63, forward_request, forward_reply, SHARD)                              \
     X(COORDINATOR_ARCHIVE, 49, archive_task, archive_piece, FIRST)                                 \
     X(COORDINATOR_OUTCOME, 50, coordinator_query, outcome_reply, ALL)                              \
@@ -101,13 +102,14 @@ enum rpc_place {
     X(COORDINATOR_ADVISORY, 54, advisory_news, empty, ALL)                                         \
     X(COORDINATOR_NOTIFIED, 55, notified_request, notified_reply, ALL)                             \
     X(COORDINATOR_OBSERVE, 56, observe_request, observe_reply, ALL)                                \
+    X(NODE_SCRUB, 67, scrub_request, scrub_reply, FIRST)                                           \
     X(NODE_REPORT, 62, node_report_request, node_report, FIRST)
 
 enum rpc_method {
 #define X(name, number, request, reply, place) RPC_##name = number,
     RPC_METHODS(X)
 #undef X
-        RPC_METHOD_MAX = 66
+        RPC_METHOD_MAX = 68
 };
 
 /* One message, without its envelope; a larger one is LIMIT 54000. */

@@ -47,6 +47,9 @@ struct store_options {
     bool
         replayed; /* unsynced batches can be made again: the end of the process may lose them, too */
     bool must_exist; /* CORRUPT when there is no store yet, instead of an empty one */
+    const char *mirror; /* the folder of its mirror (base/store/mirror.h), or NULL */
+    bool makes_holes;   /* for damage in its tables: base/store/holes.h */
+    bool has_peers;     /* A missing or cut table is a hole too, instead of a reason to refuse. */
 };
 
 /* The directory is created; a second open of it is refused with a message that says so. */
@@ -89,8 +92,7 @@ void store_snapshot_destroy(struct store *s, struct store_snapshot *snap);
 /*
  * The iterator sees the store as it was when created (or the snapshot). Unpositioned at first.
  *
- * IT PASSES OVER WHAT IT CANNOT READ: behind a damaged block, or a table file that does not open,
- * it is valid again, as if the keys in between were not there. Only its status tells. So an
+ * IT ENDS AT WHAT IT CANNOT READ, as if there were no further keys. Only its status tells. So an
  * iterator ends by store_iter_close(), which frees it and asks it: `st` is what the walk has come
  * to so far; the answer is `st` if that is an error, else what could not be read. Nothing that was
  * concluded from the walk (a page, a verdict, a batch of deletes) leaves before. The error stays

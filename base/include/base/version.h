@@ -35,7 +35,7 @@
 
 /* What this binary can be in a cluster with. 1 is the first release. */
 #define VERSION_FROM 1u
-#define VERSION_TO 11u
+#define VERSION_TO 12u
 
 /* name, version that brings it, what a user knows it by ("... needs cluster version 2") */
 #define VERSION_FEATURES(X)                                                                        \
@@ -158,7 +158,8 @@
     X(TOMBSTONES, 11, "deleting the definitions of a dropped database in batches") \
     X(NEW_GEOS, 11, "a cluster that begins with GEOS 3.13") \
     X(INHERITED_PAST_READS, 11, "past_reads on a partitioned table") \
-    X(METADATA_CHECKSUMS, 11, "comparing the replicas of the metadata")
+    X(METADATA_CHECKSUMS, 11, "comparing the replicas of the metadata") \
+    X(REPAIRS, 12, "repairing damaged files")
 
 enum version_feature {
 #define X(name, version, text) FEATURE_##name,

@@ -27,8 +27,8 @@ from writer import Writer, check_rows, make_table
 # commit: its cluster version, and what it says to a data directory after the upgrade
 RELEASES = {"23d42a3": (1, "has format 4, this server knows up to 3"), "d8363f1": (2, "1 to 2"),
             "85e77cb": (3, "1 to 3"), "e0bc008": (4, "1 to 4"), "c8aabb1": (5, "1 to 5"), "b0e992c4": (6, "1 to 6"),
-            "9e3f0c75": (7, "1 to 7"), "6e94d49f": (9, "1 to 9"), "3effddca": (10, "1 to 10")}
-NEWEST = 11
+            "9e3f0c75": (7, "1 to 7"), "6e94d49f": (9, "1 to 9"), "3effddca": (10, "1 to 10"), "37401b06": (11, "1 to 11")}
+NEWEST = 12
 SKIPPED = 77
 
 # What routers send to shards, of the one release to the other: a table of each kind, all sorts of plans over it.

@@ -1,0 +1,106 @@
+/* See base/disk/damage.h. */
+#include "base/disk/damage.h"
+
+#include "base/log.h"
+#include "base/loop/system_clock.h"
+#include "base/mem.h"
+#include "base/metrics.h"
+
+#include <pthread.h>
+#include <string.h>
+
+enum { REPAIRS_KEPT = 64 };
+
+struct incident {
+    struct incident *next;
+    char *path, *what;
+    int64_t found_ms, repaired_ms;
+};
+
+static struct {
+    pthread_mutex_t mutex;
+    struct incident *first;
+    size_t count, repairs;
+} incidents = {.mutex = PTHREAD_MUTEX_INITIALIZER};
+
+static int64_t now_ms(void)
+{
+    return (int64_t)(clock_ns(CLOCK_REALTIME) / 1000000);
+}
+
+/* The link to the file's open incident, or else the last link. */
+static struct incident **link_to_open(const char *path)
+{
+    struct incident **link = &incidents.first;
+    while (*link != NULL && ((*link)->repaired_ms != 0 || strcmp((*link)->path, path) != 0)) {
+        link = &(*link)->next;
+    }
+    return link;
+}
+
+static void forget_oldest_repair(void)
+{
+    struct incident **link = &incidents.first;
+    while ((*link)->repaired_ms == 0) {
+        link = &(*link)->next;
+    }
+    struct incident *oldest = *link;
+    *link = oldest->next;
+    incidents.count--;
+    incidents.repairs--;
+    mem_free(oldest->path);
+    mem_free(oldest->what);
+    mem_free(oldest);
+}
+
+void damage_found(const char *path, const char *what)
+{
+    pthread_mutex_lock(&incidents.mutex);
+    struct incident **link = link_to_open(path);
+    bool is_new = *link == NULL;
+    if (is_new) {
+        *link = MEM_NEW(struct incident);
+        **link = (struct incident){
+            .path = mem_strdup(path), .what = mem_strdup(what), .found_ms = now_ms()};
+        incidents.count++;
+    }
+    pthread_mutex_unlock(&incidents.mutex);
+    if (is_new) {
+        LOGW("store", "\"%s\" is damaged: %s", path, what);
+        metric_add(metric_counter("sherd_damaged_files_total", NULL,
+                                  "Files in which this node has found damage"),
+                   1);
+    }
+}
+
+void damage_repaired(const char *path)
+{
+    pthread_mutex_lock(&incidents.mutex);
+    struct incident *open = *link_to_open(path);
+    if (open != NULL) {
+        open->repaired_ms = now_ms();
+        if (++incidents.repairs > REPAIRS_KEPT) {
+            forget_oldest_repair();
+        }
+    }
+    pthread_mutex_unlock(&incidents.mutex);
+    if (open != NULL) {
+        LOGW("store", "the damage in \"%s\" is repaired, and nothing was lost", path);
+        metric_add(metric_counter("sherd_repaired_files_total", NULL,
+                                  "Damaged files that this node has repaired"),
+                   1);
+    }
+}
+
+size_t damage_list(struct arena *a, struct damage **out)
+{
+    pthread_mutex_lock(&incidents.mutex);
+    size_t count = 0;
+    *out = arena_alloc(a, (incidents.count + 1) * sizeof(**out));
+    for (const struct incident *x = incidents.first; x != NULL; x = x->next) {
+        (*out)[count++] = (struct damage){arena_strdup(a, x->path), arena_strdup(a, x->what),
+                                          x->found_ms, x->repaired_ms};
+    }
+    pthread_mutex_unlock(&incidents.mutex);
+    return count;
+}

@@ -1,0 +1,22 @@
+/*
+ * The damaged files that this process has found, for its log, its metrics and the status. Any thread
+ * may call these functions.
+ */
+#ifndef BASE_DISK_DAMAGE_H
+#define BASE_DISK_DAMAGE_H
+
+#include "base/arena.h"
+
+struct damage {
+    const char *path, *what;
+    int64_t found_ms, repaired_ms; /* wall clock times; the second is 0 until the repair */
+};
+
+/* A file that is listed and not yet repaired keeps its entry. `what` must not quote a key or a row. */
+void damage_found(const char *path, const char *what);
+/* Does nothing unless the file is listed as damaged. */
+void damage_repaired(const char *path);
+/* Copies all files that are not repaired, and the latest repairs, in the order in which they were found. */
+size_t damage_list(struct arena *a, struct damage **out);
+
+#endif
