@@ -1,7 +1,9 @@
-/* The front of base/store.h: counts what goes into a batch and calls the implementation. */
+/* The front of base/store.h: counts what goes into a batch, calls the implementation, and keeps
+ * readers out of holes (store_hole_list.h). */
 #include "base/store.h"
 
 #include "base/check.h"
+#include "base/mem.h"
 #include "base/store/range.h"
 #include "base/store/sizes.h"
 #include "base/store/unflushed.h"
@@ -11,6 +13,27 @@
 #include "store_internal.h"
 
 #define RECORD_HEAD_BYTES 8
+
+/* What the callers of base/store.h have as a snapshot. */
+struct dated_snapshot {
+    struct store_snapshot *inner;
+    uint64_t epoch;
+};
+
+static const struct dated_snapshot *dated(const struct store_snapshot *snap)
+{
+    return (const struct dated_snapshot *)snap;
+}
+
+static struct store_cursor *cursor_of(struct store_iter *it)
+{
+    return (struct store_cursor *)it;
+}
+
+static bool is_in_hole(struct store *s, uint64_t epoch, struct slice key)
+{
+    return hole_list_concerns(s->holes, epoch) && hole_list_hides_key(s->holes, epoch, key);
+}
 
 void store_close(struct store *s)
 {
@@ -23,17 +46,50 @@ void store_close(struct store *s)
 struct status *store_get(struct store *s, const struct store_snapshot *snap, struct slice key,
                          struct buf *out, bool *out_found)
 {
-    if (s->hot != NULL && snap == NULL && store_hot_get(s->hot, key, out, out_found)) {
-        return NULL;
+    uint64_t epoch = snap != NULL ? dated(snap)->epoch : hole_list_epoch(s->holes);
+    if (s->hot == NULL || snap != NULL || !store_hot_get(s->hot, key, out, out_found)) {
+        TRY(s->ops->get(s, snap != NULL ? dated(snap)->inner : NULL, key, out, out_found));
     }
-    return s->ops->get(s, snap, key, out, out_found);
+    if (is_in_hole(s, epoch, key)) {
+        buf_clear(out);
+        *out_found = false;
+        return store_hole_error();
+    }
+    return NULL;
+}
+
+struct many_keys {
+    struct store *store;
+    uint64_t epoch;
+    const struct slice *keys;
+    store_found_fn found;
+    void *ctx;
+};
+
+static bool found_unless_in_hole(void *ctx, size_t index, struct slice value)
+{
+    const struct many_keys *m = ctx;
+    return !is_in_hole(m->store, m->epoch, m->keys[index]) && m->found(m->ctx, index, value);
+}
+
+static struct status *get_at_once(struct many_keys *m, size_t count)
+{
+    struct store *s = m->store;
+    TRY(s->ops->get_many(s, m->keys, count, found_unless_in_hole, m));
+    for (size_t i = 0; hole_list_concerns(s->holes, m->epoch) && i < count; i++) {
+        if (hole_list_hides_key(s->holes, m->epoch, m->keys[i])) {
+            return store_hole_error();
+        }
+    }
+    return NULL;
 }
 
 struct status *store_get_many(struct store *s, const struct slice *keys, size_t count,
                               store_found_fn found, void *ctx)
 {
     if (s->ops->get_many != NULL) {
-        return s->ops->get_many(s, keys, count, found, ctx);
+        struct many_keys m = {s, hole_list_epoch(s->holes), keys, found, ctx};
+        return get_at_once(&m, count);
     }
     struct buf value = {0};
     struct status *st = NULL;
@@ -157,16 +213,26 @@ bool store_has_flushed(struct store *s, uint64_t mark)
     return s->ops->has_flushed(s, mark);
 }
 
+/* A view that was taken during a patch may have only a part of it, and is taken again. */
 struct store_snapshot *store_snapshot_create(struct store *s)
 {
     s->snapshot_count++;
-    return s->ops->snapshot_create(s);
+    struct dated_snapshot *snap = MEM_NEW(struct dated_snapshot);
+    for (;;) {
+        snap->epoch = hole_list_epoch(s->holes);
+        snap->inner = s->ops->snapshot_create(s);
+        if (hole_list_epoch(s->holes) == snap->epoch) {
+            return (struct store_snapshot *)snap;
+        }
+        s->ops->snapshot_destroy(s, snap->inner);
+    }
 }
 
 void store_snapshot_destroy(struct store *s, struct store_snapshot *snap)
 {
     if (snap != NULL) {
-        s->ops->snapshot_destroy(s, snap);
+        s->ops->snapshot_destroy(s, dated(snap)->inner);
+        mem_free(snap);
         s->snapshot_count--;
     }
 }
@@ -176,22 +242,38 @@ bool store_has_snapshots(const struct store *s)
     return s->snapshot_count > 0;
 }
 
+static struct store_iter *create_iter(struct store *s, const struct store_snapshot *snap, bool is_bulk)
+{
+    for (;;) {
+        uint64_t epoch = snap != NULL ? dated(snap)->epoch : hole_list_epoch(s->holes);
+        struct store_iter *it = s->ops->iter_create(s, snap != NULL ? dated(snap)->inner : NULL, is_bulk);
+        if (snap != NULL || hole_list_epoch(s->holes) == epoch) {
+            cursor_of(it)->holes = s->holes;
+            cursor_of(it)->epoch = epoch;
+            return it;
+        }
+        it->ops->iter_destroy(it);
+    }
+}
+
 struct store_iter *store_iter_create(struct store *s, const struct store_snapshot *snap)
 {
-    return s->ops->iter_create(s, snap, false);
+    return create_iter(s, snap, false);
 }
 
 struct store_iter *store_iter_create_bulk(struct store *s, const struct store_snapshot *snap)
 {
-    return s->ops->iter_create(s, snap, true);
+    return create_iter(s, snap, true);
 }
 
 struct status *store_iter_close(struct store_iter *it, struct status *st)
 {
     if (it != NULL) {
         if (st == NULL) {
-            st = it->ops->iter_status(it);
+            st = store_iter_status(it);
         }
+        buf_deinit(&cursor_of(it)->key);
+        buf_deinit(&cursor_of(it)->reached);
         buf_deinit(&it->bounds.low);
         buf_deinit(&it->bounds.high);
         it->ops->iter_destroy(it);
@@ -222,31 +304,60 @@ void store_iter_end_behind(struct store_iter *it, struct slice prefix)
     }
 }
 
+static bool is_part_of(struct slice part, struct slice whole)
+{
+    return (uintptr_t)part.data - (uintptr_t)whole.data < whole.len;
+}
+
+static void seek(struct store_iter *it, struct slice key, bool is_forward)
+{
+    struct store_cursor *c = cursor_of(it);
+    if (it->is_valid && (is_part_of(key, it->key) || is_part_of(key, it->value))) {
+        buf_clear(&c->key); /* The move would free it. */
+        buf_put_slice(&c->key, key);
+        key = buf_slice(&c->key);
+    }
+    (is_forward ? it->ops->iter_seek : it->ops->iter_seek_prev)(it, key);
+    if (hole_list_concerns(c->holes, c->epoch)) {
+        store_cursor_check_seek(c, key, is_forward);
+    }
+}
+
+static void check_step(struct store_cursor *c, bool is_forward)
+{
+    if (hole_list_concerns(c->holes, c->epoch)) {
+        store_cursor_check_step(c, is_forward);
+    }
+}
+
 void store_iter_seek(struct store_iter *it, struct slice key)
 {
-    it->ops->iter_seek(it, key);
+    seek(it, key, true);
 }
 
 void store_iter_seek_prev(struct store_iter *it, struct slice key)
 {
-    it->ops->iter_seek_prev(it, key);
+    seek(it, key, false);
 }
 
 void store_iter_next(struct store_iter *it)
 {
     ASSERT(it->is_valid);
     it->ops->iter_next(it);
+    check_step(cursor_of(it), true);
 }
 
 void store_iter_prev(struct store_iter *it)
 {
     ASSERT(it->is_valid);
     it->ops->iter_prev(it);
+    check_step(cursor_of(it), false);
 }
 
 struct status *store_iter_status(struct store_iter *it)
 {
-    return it->ops->iter_status(it);
+    TRY(it->ops->iter_status(it));
+    return cursor_of(it)->has_failed ? store_hole_error() : NULL;
 }
 
 struct status *store_walk(struct store *s, struct slice start, struct slice end, store_walk_fn fn,
@@ -255,7 +366,9 @@ struct status *store_walk(struct store *s, struct slice start, struct slice end,
     struct store_iter *it = NULL;
     struct buf pos = {0};
     buf_put_slice(&pos, start);
-    if (s->map == NULL || store_hides(s, start, end) || !store_merge_walk(s, &pos, end, fn, ctx)) {
+    uint64_t epoch = hole_list_epoch(s->holes);
+    if (s->map == NULL || store_hides(s, start, end) ||
+        !store_merge_walk(s, epoch, &pos, end, fn, ctx)) {
         it = store_iter_create_bulk(s, NULL);
         store_iter_end_at(it, end);
         store_iter_seek(it, buf_slice(&pos));

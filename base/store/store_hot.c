@@ -53,7 +53,7 @@ struct store_hot {
 };
 
 struct hot_iter {
-    struct store_iter base;
+    struct store_cursor cursor;
     struct store_hot *hot;
     struct run *runs[ITER_RUNS_MAX];
     int count;
@@ -359,16 +359,16 @@ size_t store_hot_bytes(struct store *s)
 
 static struct hot_iter *iter_of(struct store_iter *base)
 {
-    return CONTAINER_OF(base, struct hot_iter, base);
+    return CONTAINER_OF(base, struct hot_iter, cursor.base);
 }
 
 static void show(struct hot_iter *it, bool is_valid)
 {
-    it->base.is_valid = is_valid;
+    it->cursor.base.is_valid = is_valid;
     if (is_valid) {
         const struct item *x = it->runs[it->run]->items[it->item];
-        it->base.key = item_key(x);
-        it->base.value = item_value(x);
+        it->cursor.base.key = item_key(x);
+        it->cursor.base.value = item_value(x);
     }
 }
 
@@ -450,12 +450,15 @@ struct store_iter *store_hot_iter(struct store *s, struct slice start, struct sl
     if (h == NULL) {
         return NULL;
     }
+    uint64_t epoch = hole_list_epoch(s->holes);
     pthread_mutex_lock(&h->lock);
     int at = runs_seek(h->runs, h->count, start), count = count_covering(h, at, start, end);
     struct hot_iter *it = NULL;
     if (count > 0) {
         it = mem_alloc(sizeof(*it));
-        *it = (struct hot_iter){.base.ops = &iter_ops, .hot = h, .count = count};
+        *it = (struct hot_iter){.cursor = {.base.ops = &iter_ops, .holes = s->holes, .epoch = epoch},
+                                .hot = h,
+                                .count = count};
         for (int i = 0; i < count; i++) {
             it->runs[i] = h->runs[at + i];
             it->runs[i]->refs++;
@@ -463,5 +466,5 @@ struct store_iter *store_hot_iter(struct store *s, struct slice start, struct sl
         }
     }
     pthread_mutex_unlock(&h->lock);
-    return it != NULL ? &it->base : NULL;
+    return it != NULL ? &it->cursor.base : NULL;
 }

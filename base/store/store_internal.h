@@ -7,6 +7,7 @@
 #include "base/store/pressure.h"
 #include "base/store_walk.h"
 #include "files/disk_read.h"
+#include "store_hole_list.h"
 
 struct store_need;
 
@@ -54,6 +55,7 @@ struct store_ops {
 
 struct store {
     const struct store_ops *ops;
+    struct hole_list *holes;
     bool warms_at_random;
     struct store_map *map; /* or NULL */
     struct ldb *db; /* or NULL */
@@ -66,11 +68,29 @@ struct store {
     _Atomic uint64_t deletions;
 };
 
+/* Every iterator begins with this. The front fills in all but the base. */
+struct store_cursor {
+    struct store_iter base;
+    struct hole_list *holes;
+    uint64_t epoch;
+    bool has_failed; /* at a hole */
+    bool knows_key;  /* `key` is a copy of the present one. */
+    struct buf key;
+    struct buf reached; /* scratch */
+};
+
+/* ---- store_holes.c ---- */
+
+struct status *store_hole_error(void);
+/* After a move of an iterator that holes concern, these end it if it has reached or passed one. */
+void store_cursor_check_seek(struct store_cursor *c, struct slice from, bool is_forward);
+void store_cursor_check_step(struct store_cursor *c, bool is_forward);
+
 /* ---- store_merge.c ---- */
 
 /* store_walk() as far as table files alone can do it. False: the rest, from pos on, is left. */
-bool store_merge_walk(struct store *s, struct buf *pos, struct slice end, store_walk_fn fn,
-                      void *ctx);
+bool store_merge_walk(struct store *s, uint64_t epoch, struct buf *pos, struct slice end,
+                      store_walk_fn fn, void *ctx);
 
 /* ---- store_range.c ---- */
 

@@ -64,7 +64,7 @@ struct ldb_batch {
 };
 
 struct ldb_iter {
-    struct store_iter base;
+    struct store_cursor cursor;
     struct ldb_cursor *it;
     struct store_ldb *store;
 };
@@ -244,6 +244,7 @@ static void free_parts(struct store_ldb *s)
 {
     ldb_env_close(s->env, s->db);
     store_inspection_destroy(s->inspection);
+    hole_list_destroy(s->base.holes);
     status_free(s->failure);
     mem_free(s->path);
     mem_free(s);
@@ -262,6 +263,7 @@ struct status *store_leveldb_open(const char *path, const struct store_options *
     }
     struct store_ldb *s = MEM_NEW(struct store_ldb);
     s->base.ops = &ldb_ops;
+    s->base.holes = hole_list_create();
     s->path = mem_strdup(path);
     s->is_replayed = o->replayed;
     s->has_filters = o->bloom;
@@ -443,10 +445,10 @@ static struct store_iter *ldb_iter_create(struct store *base, const struct store
 {
     struct store_ldb *s = of(base);
     struct ldb_iter *it = MEM_NEW(struct ldb_iter);
-    it->base.ops = &ldb_ops;
+    it->cursor.base.ops = &ldb_ops;
     it->store = s;
-    it->it = ldb_cursor_create(s->db, snap, !is_bulk, &it->base.bounds);
-    return &it->base;
+    it->it = ldb_cursor_create(s->db, snap, !is_bulk, &it->cursor.base.bounds);
+    return &it->cursor.base;
 }
 
 static void ldb_iter_destroy(struct store_iter *base)
@@ -490,10 +492,8 @@ static uint64_t ldb_free_bytes(struct store *base)
 static uint64_t ldb_approximate_size(struct store *base, struct slice start, struct slice end,
                                      bool is_on_disk)
 {
-    /* LevelDB has no word for "to the last key": a key above all that are in use. */
-    static const uint8_t above[32] = {[0 ... 31] = 0xff};
-    return ldb_range_bytes(of(base)->db, start, end.len ? end : slice_make(above, sizeof(above)),
-                           is_on_disk);
+    /* LevelDB has no word for "to the last key". */
+    return ldb_range_bytes(of(base)->db, start, end.len ? end : hole_key_above_all(), is_on_disk);
 }
 
 static void ldb_compact(struct store *base, struct slice start, struct slice end)

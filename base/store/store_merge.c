@@ -223,7 +223,8 @@ static enum outcome show_files(struct merge *m, const struct ldb_files *files, s
     return outcome;
 }
 
-bool store_merge_walk(struct store *s, struct buf *pos, struct slice end, store_walk_fn fn, void *ctx)
+bool store_merge_walk(struct store *s, uint64_t epoch, struct buf *pos, struct slice end,
+                      store_walk_fn fn, void *ctx)
 {
     enum outcome outcome = GOES_ON;
     struct buf until = {0};
@@ -236,7 +237,8 @@ bool store_merge_walk(struct store *s, struct buf *pos, struct slice end, store_
         if (slice_cmp(buf_slice(pos), buf_slice(&until)) < 0) {
             struct merge m = {.pos = pos, .fn = fn, .ctx = ctx};
             struct ldb_files files;
-            if (ldb_files_take(s->db, buf_slice(pos), &until, &files)) {
+            if (ldb_files_take(s->db, buf_slice(pos), &until, &files) &&
+                !hole_list_hides(s->holes, epoch, buf_slice(pos), buf_slice(&until))) {
                 outcome = show_files(&m, &files, buf_slice(&until));
             }
             ldb_files_give_back(&files);

@@ -2,6 +2,7 @@
 #include "base/store/range.h"
 
 #include "base/mem.h"
+#include "base/store/holes.h"
 #include "ldb_shape.h"
 #include "store_internal.h"
 #include "store_range_ops.h"
@@ -25,8 +26,9 @@ void store_set_whole_files_bytes(struct store *s, uint64_t bytes)
 bool store_range_is_large(struct store *s, struct slice start, struct slice end)
 {
     uint64_t least = store_whole_files_bytes(s);
-    return least != STORE_WHOLE_FILES_NEVER && slice_cmp(start, end) < 0 &&
-           store_approximate_size(s, start, end) >= least;
+    return slice_cmp(start, end) < 0 &&
+           (store_has_hole(s, start, end) ||
+            (least != STORE_WHOLE_FILES_NEVER && store_approximate_size(s, start, end) >= least));
 }
 
 static void forget_hot_ranges(struct store *s)
@@ -41,6 +43,12 @@ struct status *store_delete_range(struct store *s, struct slice start, struct sl
     ASSERT(start.len > 0 && start.data[0] != 0);
     if (slice_cmp(start, end) >= 0) {
         return NULL;
+    }
+    if (store_has_hole(s, start, end)) {
+        struct store_batch *nothing = store_batch_create(s);
+        struct status *st = store_patch(s, start, end, nothing);
+        store_batch_destroy(nothing);
+        return st;
     }
     struct status *st = s->ops->ranges->delete_range(s, start, end);
     forget_hot_ranges(s);

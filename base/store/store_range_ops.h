@@ -15,6 +15,11 @@ struct store_stage {
 
 struct store_range_ops {
     struct status *(*delete_range)(struct store *s, struct slice start, struct slice end);
+    /* As store_patch(), without the list of holes. It must not read through base/store.h. */
+    struct status *(*patch)(struct store *s, struct slice start, struct slice end,
+                            struct store_batch *batch);
+    /* Makes hole_list_encode() durable. */
+    struct status *(*record_holes)(struct store *s);
     bool (*hides)(struct store *s, struct slice start, struct slice end); /* may be NULL */
     struct status *(*reclaim)(struct store *s);                           /* may be NULL */
     struct status *(*table_begin)(struct store_stage *stage);

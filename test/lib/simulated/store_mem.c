@@ -72,6 +72,7 @@ struct mem_data { /* what is on the disk under one name */
     size_t sweep_at;   /* a sweep is due when there are more of them */
     struct list later; /* batches above durable */
     struct list pins;  /* of snapshots and iterators, numbers rising */
+    struct buf holes;  /* their durable record */
     struct mem_store *open;
 };
 
@@ -108,7 +109,7 @@ struct store_snapshot { /* of this store; LevelDB has its own */
 };
 
 struct mem_iter {
-    struct store_iter base;
+    struct store_cursor cursor;
     struct mem_store *store;
     struct pin pin;
     const struct node *node; /* NULL: not on a key */
@@ -553,6 +554,51 @@ static struct status *mem_flush(struct store *base)
     return st;
 }
 
+/* ---- holes ---- */
+
+struct status *store_mem_record_holes(struct store *base)
+{
+    struct mem_store *s = of(base);
+    pthread_mutex_lock(&s->disk->mutex);
+    struct mem_data *d = s->data;
+    if (d != NULL) {
+        buf_clear(&d->holes);
+        hole_list_encode(base->holes, &d->holes);
+    }
+    pthread_mutex_unlock(&s->disk->mutex);
+    return d != NULL ? NULL : gone();
+}
+
+void store_mem_damage(struct store *base, struct slice start, struct slice end)
+{
+    struct mem_store *s = of(base);
+    if (!hole_list_is_allowed(base->holes)) {
+        return;
+    }
+    hole_list_add(base->holes, 0, start, end);
+    if (status_consume(store_mem_record_holes(base))) {
+        return; /* The disk has crashed under this handle. */
+    }
+    struct mem_batch garbage = {0};
+    pthread_mutex_lock(&s->disk->mutex);
+    struct mem_data *d = s->data;
+    const struct node *n = d != NULL ? find(d, start, NULL) : NULL;
+    for (; n != NULL && slice_cmp(key_of(n), end) < 0; n = n->next[0]) {
+        uint64_t noise = rng_next(&d->rng);
+        if (noise % 2 == 0) {
+            mem_batch_delete(&garbage.base, key_of(n));
+        } else {
+            mem_batch_put(&garbage.base, key_of(n), slice_make(&noise, sizeof(noise)));
+        }
+    }
+    if (garbage.records.len > 0 && s->failure == NULL) { /* A ghost must stay the last batch. */
+        keep_later(d, buf_slice(&garbage.records), ++d->last)->is_synced = true;
+        apply(d, buf_slice(&garbage.records), d->last);
+    }
+    pthread_mutex_unlock(&s->disk->mutex);
+    buf_deinit(&garbage.records);
+}
+
 /* ---- reading ---- */
 
 static struct status *mem_get(struct store *base, const struct store_snapshot *snap,
@@ -609,7 +655,7 @@ static struct store_iter *mem_iter_create(struct store *base, const struct store
     (void)is_bulk;
     struct mem_store *s = of(base);
     struct mem_iter *it = MEM_NEW(struct mem_iter);
-    it->base.ops = &mem_ops;
+    it->cursor.base.ops = &mem_ops;
     it->store = s;
     pthread_mutex_lock(&s->disk->mutex);
     list_head_init(&it->pin.link);
@@ -617,7 +663,7 @@ static struct store_iter *mem_iter_create(struct store *base, const struct store
         pin_add(s->data, &it->pin, snap == NULL ? s->data->last : snap->pin.number);
     }
     pthread_mutex_unlock(&s->disk->mutex);
-    return &it->base;
+    return &it->cursor.base;
 }
 
 static void mem_iter_destroy(struct store_iter *base)
@@ -632,23 +678,23 @@ static void mem_iter_destroy(struct store_iter *base)
 /* Every other key, so that users meet both what an iterator may do there. */
 static bool ends_before(const struct mem_iter *it, struct slice key, bool forward)
 {
-    return (forward ? store_bounds_end_before : store_bounds_begin_behind)(&it->base.bounds, key) &&
+    return (forward ? store_bounds_end_before : store_bounds_begin_behind)(&it->cursor.base.bounds, key) &&
            (key.len == 0 || key.data[key.len - 1] % 2 == 0);
 }
 
 /* From n on in one direction to the first key with a value at the iterator's number. */
 static void settle(struct mem_iter *it, const struct node *n, bool forward)
 {
-    it->base.is_valid = false;
+    it->cursor.base.is_valid = false;
     while (n != NULL && !ends_before(it, key_of(n), forward)) {
         const struct version *v = visible(n, it->pin.number);
         if (is_unreadable(it->store->disk, key_of(n))) {
             it->has_passed = true;
         } else if (v != NULL && v->len != TOMBSTONE) {
             it->node = n;
-            it->base.is_valid = true;
-            it->base.key = key_of(n);
-            it->base.value = slice_make(v->data, v->len);
+            it->cursor.base.is_valid = true;
+            it->cursor.base.key = key_of(n);
+            it->cursor.base.value = slice_make(v->data, v->len);
             return;
         }
         n = forward ? n->next[0] : find_before(it->store->data, key_of(n));
@@ -659,7 +705,7 @@ static void mem_iter_seek(struct store_iter *base, struct slice key)
 {
     struct mem_iter *it = (struct mem_iter *)base;
     pthread_mutex_lock(&it->store->disk->mutex);
-    it->base.is_valid = false;
+    it->cursor.base.is_valid = false;
     if (it->store->data != NULL) {
         settle(it, find(it->store->data, key, NULL), true);
     }
@@ -670,7 +716,7 @@ static void mem_iter_seek_prev(struct store_iter *base, struct slice key)
 {
     struct mem_iter *it = (struct mem_iter *)base;
     pthread_mutex_lock(&it->store->disk->mutex);
-    it->base.is_valid = false;
+    it->cursor.base.is_valid = false;
     if (it->store->data != NULL) {
         settle(it, find_before(it->store->data, key), false);
     }
@@ -682,7 +728,7 @@ static void mem_iter_next(struct store_iter *base)
     struct mem_iter *it = (struct mem_iter *)base;
     pthread_mutex_lock(&it->store->disk->mutex);
     if (it->store->data == NULL) {
-        it->base.is_valid = false;
+        it->cursor.base.is_valid = false;
     } else {
         settle(it, it->node->next[0], true); /* the pin keeps the node in the list */
     }
@@ -694,7 +740,7 @@ static void mem_iter_prev(struct store_iter *base)
     struct mem_iter *it = (struct mem_iter *)base;
     pthread_mutex_lock(&it->store->disk->mutex);
     if (it->store->data == NULL) {
-        it->base.is_valid = false;
+        it->cursor.base.is_valid = false;
     } else {
         settle(it, find_before(it->store->data, key_of(it->node)), false);
     }
@@ -772,6 +818,9 @@ static struct mem_store *open_data(struct mem_data *d)
 {
     struct mem_store *s = MEM_NEW(struct mem_store);
     s->base.ops = &mem_ops;
+    s->base.holes = hole_list_create();
+    bool is_valid = hole_list_decode(s->base.holes, buf_slice(&d->holes));
+    ASSERT(is_valid);
     s->data = d;
     s->disk = d->disk;
     d->open = s;
@@ -812,6 +861,7 @@ static void mem_close(struct store *base)
         s->data->open = NULL;
     }
     pthread_mutex_unlock(&s->disk->mutex);
+    hole_list_destroy(s->base.holes);
     status_free(s->failure);
     mem_free(s);
 }
@@ -855,6 +905,7 @@ void mem_disk_destroy(struct mem_disk *disk)
             free_versions(n);
             mem_free(n);
         }
+        buf_deinit(&d->holes);
         mem_free(d->name);
         mem_free(d);
     }

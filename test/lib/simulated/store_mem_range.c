@@ -19,12 +19,13 @@ static struct slice table_key(uint8_t out[TABLE_KEY_BYTES], uint64_t id, uint32_
     return slice_make(out, TABLE_KEY_BYTES);
 }
 
+/* It goes past the front of the store, which would fail at a hole. */
 static struct status *add_deletions(struct store *s, struct store_batch *batch, struct slice start,
                                     struct slice end)
 {
-    struct store_iter *it = store_iter_create(s, NULL);
-    store_iter_seek(it, start);
-    for (; store_iter_valid(it) && slice_cmp(store_iter_key(it), end) < 0; store_iter_next(it)) {
+    struct store_iter *it = s->ops->iter_create(s, NULL, false);
+    s->ops->iter_seek(it, start);
+    for (; store_iter_valid(it) && slice_cmp(store_iter_key(it), end) < 0; s->ops->iter_next(it)) {
         store_batch_delete(batch, store_iter_key(it));
     }
     return store_iter_close(it, NULL);
@@ -45,6 +46,28 @@ static struct status *delete_range(struct store *s, struct slice start, struct s
 {
     struct store_batch *batch = store_batch_create(s);
     return write_batch(s, batch, false, add_deletions(s, batch, start, end));
+}
+
+static void add_change(void *batch, struct slice key, const struct slice *value)
+{
+    if (value != NULL) {
+        store_batch_put(batch, key, *value);
+    } else {
+        store_batch_delete(batch, key);
+    }
+}
+
+static struct status *patch(struct store *s, struct slice start, struct slice end,
+                            struct store_batch *changes)
+{
+    struct store_batch *batch = store_batch_create(s);
+    struct status *st = add_deletions(s, batch, start, end);
+    if (st == NULL) {
+        s->ops->batch_walk(changes, add_change, batch);
+        st = s->ops->write(s, batch, false);
+    }
+    store_batch_destroy(batch);
+    return st;
 }
 
 static struct status *table_begin(struct store_stage *stage)
@@ -136,6 +159,8 @@ static struct status *stage_remove(struct store *s, uint64_t id)
 
 const struct store_range_ops store_mem_range_ops = {
     .delete_range = delete_range,
+    .patch = patch,
+    .record_holes = store_mem_record_holes,
     .table_begin = table_begin,
     .table_add = table_add,
     .table_finish = table_finish,
