@@ -13,6 +13,9 @@ extern "C" {
 /* Keys that share so many bytes are a *family*: in the state store, of one index and bucket. */
 enum { LDB_FAMILY_BYTES = 11 };
 
+/* The field of a manifest's record whose bytes list all holes (store_hole_list.h). */
+enum { LDB_HOLES_FIELD = 100 };
+
 /* Continues a CRC-32C. */
 uint32_t ldb_crc(uint32_t crc, const uint8_t *data, size_t len);
 /* Whether this lookup counts towards compacting the first file that it passed in vain. */
@@ -30,6 +33,20 @@ static inline bool ldb_hides_older(struct slice key, struct slice next, uint64_t
 
 #ifdef __cplusplus
 }
+
+#include <string>
+
+/* The methods of ldb_damage.h that VersionSet calls. */
+namespace leveldb
+{
+class Damage;
+class Status;
+class TableCache;
+class VersionEdit;
+void ldb_note_edit(Damage *damage, const VersionEdit &edit);
+Status ldb_recover_holes(Damage *damage, TableCache *tables);
+void ldb_append_holes(Damage *damage, std::string *record, bool is_new_manifest);
+} // namespace leveldb
 #endif
 
 #endif

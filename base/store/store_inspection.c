@@ -6,6 +6,7 @@
 #include "base/scoped.h"
 #include "base/store.h"
 #include "ldb_key.h"
+#include "ldb_patch.h"
 #include "store_log.h"
 
 #include <dirent.h>
@@ -51,6 +52,7 @@ struct store_inspection {
     struct arena *arena;
     const char *dir;
     bool is_synced, is_replayed, must_exist;
+    bool may_lack_tables; /* They become holes. */
     struct status *error;
 
     bool has_current, has_mark, has_data; /* from the directory */
@@ -187,6 +189,7 @@ static struct status *take_edit(void *ctx, struct slice record)
         uint64_t field = read_varint(&r);
         switch (field) {
         case COMPARATOR:
+        case LDB_HOLES_FIELD:
             (void)read_bytes(&r);
             break;
         case LOG_NUMBER:
@@ -303,7 +306,7 @@ static struct status *inspect(struct store_inspection *x)
         return damaged(x->manifest.path, "it has lost its records");
     }
     TRY(check_logs(x));
-    for (const struct listed_table *t = x->tables; t != NULL; t = t->hh.next) {
+    for (const struct listed_table *t = x->tables; t != NULL && !x->may_lack_tables; t = t->hh.next) {
         TRY(check_table(x, t));
     }
     return NULL;
@@ -317,7 +320,8 @@ struct store_inspection *store_inspection_create(const char *dir, const struct s
                                    .dir = arena_strdup(a, dir),
                                    .is_synced = o->synced,
                                    .is_replayed = o->replayed,
-                                   .must_exist = o->must_exist};
+                                   .must_exist = o->must_exist,
+                                   .may_lack_tables = o->makes_holes && o->has_peers};
     return x;
 }
 
