@@ -1,6 +1,7 @@
 /* LevelDB for C: see ldb.h. It decides nothing and only passes calls on. */
 #include "db/filename.h"
 #include "db/write_batch_internal.h"
+#include "ldb_damage.h"
 #include "ldb_files.h"
 #include "ldb_reader.h"
 
@@ -56,6 +57,16 @@ Status status_of(const std::string &path, int error)
     return error == 0 ? Status::OK() : Status::IOError(path, strerror(error));
 }
 
+bool is_table(const std::string &path)
+{
+    return path.size() >= 4 && path.compare(path.size() - 4, 4, ".ldb") == 0;
+}
+
+uint64_t number_of(const std::string &path)
+{
+    return strtoull(path.c_str() + path.rfind('/') + 1, nullptr, 10);
+}
+
 struct Table : StoredTable {
     ~Table() override
     {
@@ -64,6 +75,15 @@ struct Table : StoredTable {
     Status Read(uint64_t offset, size_t n, Slice *result, char *scratch) const override
     {
         int error = store_table_read(&file, offset, n, reinterpret_cast<uint8_t *>(scratch));
+        return finish(error, n, result, scratch);
+    }
+    Status read_again(uint64_t offset, size_t n, Slice *result, char *scratch) const override
+    {
+        int error = store_table_read_again(&file, offset, n, reinterpret_cast<uint8_t *>(scratch));
+        return finish(error, n, result, scratch);
+    }
+    Status finish(int error, size_t n, Slice *result, const char *scratch) const
+    {
         *result = Slice(scratch, error == 0 ? n : 0);
         ldb_env_has_read(n);
         if (error == EBADMSG) {
@@ -167,6 +187,7 @@ struct InfoLog : leveldb::Logger {
 struct Env : leveldb::EnvWrapper {
     ldb_env *env = nullptr;
     store_inspection *inspection = nullptr;
+    leveldb::Damage *damage = nullptr;
 
     Env() : EnvWrapper(Default())
     {
@@ -201,11 +222,18 @@ struct Env : leveldb::EnvWrapper {
     {
         auto table = std::make_unique<Table>();
         table->path = path;
-        table->number = strtoull(path.c_str() + path.rfind('/') + 1, nullptr, 10);
+        table->number = number_of(path);
         table->last_key = store_inspection_last_key(inspection, table->number);
-        int error = ldb_env_open_table(env, path.c_str(), &table->file);
-        *out = error == 0 ? table.release() : nullptr;
-        return status_of(path, error);
+        table->damage = damage;
+        auto open = [&] { return status_of(path, ldb_env_open_table(env, path.c_str(), &table->file)); };
+        Status s = open();
+        /* After any error the library tries another suffix, which no file has. */
+        if (damage->may_absorb(s) && is_table(path) && !(s = open()).ok() &&
+            damage->lose(table->number, nullptr, leveldb::Damage::WHOLE_FILE, s)) {
+            s = Status::OK(); /* A lost file is not read. */
+        }
+        *out = s.ok() ? table.release() : nullptr;
+        return s;
     }
     Status NewWritableFile(const std::string &path, leveldb::WritableFile **out) override
     {
@@ -228,7 +256,8 @@ struct Env : leveldb::EnvWrapper {
     }
     Status RemoveFile(const std::string &path) override
     {
-        return status_of(path, ldb_env_remove(env, path.c_str()));
+        Status s = is_table(path) ? damage->keep(number_of(path)) : Status();
+        return s.ok() ? status_of(path, ldb_env_remove(env, path.c_str())) : s;
     }
 };
 
@@ -378,7 +407,13 @@ uint64_t TableBuilder::FileSize() const
 
 /* ---- ldb.h ---- */
 
+Status ldb_status_of(const std::string &path, int error)
+{
+    return status_of(path, error);
+}
+
 struct ldb {
+    std::unique_ptr<leveldb::Damage> damage;
     Env env;
     std::unique_ptr<ldb_cache, void (*)(ldb_cache *)> cache{nullptr, ldb_cache_destroy};
     std::unique_ptr<const leveldb::FilterPolicy> filter{
@@ -397,9 +432,12 @@ char *ldb_open(const char *path, const ldb_options *o, ldb **out)
     auto db = std::make_unique<ldb>();
     db->env.env = o->env;
     db->env.inspection = o->inspection;
+    db->damage = std::make_unique<leveldb::Damage>(path, o->holes, o->has_peers, o->has_mirror);
+    db->env.damage = db->damage.get();
     db->cache.reset(ldb_cache_create(o->cache_bytes));
     leveldb::Options options;
     options.env = &db->env;
+    options.damage = db->damage.get();
     options.decoded_blocks = db->cache.get();
     options.filter_policy = o->bloom ? db->filter.get() : nullptr;
     options.shape = ldb_env_shape(o->env);
@@ -528,6 +566,21 @@ void ldb_compact_range(ldb *db, slice start, slice end, bool (*goes_on)(void *ct
 char *ldb_delete_range(ldb *db, slice start, slice end)
 {
     return text_of(db->files->delete_range(theirs(start), theirs(end)));
+}
+
+char *ldb_patch_range(ldb *db, slice start, slice end, const ldb_changes *changes, slice holes)
+{
+    return text_of(db->files->replace_range(theirs(start), theirs(end), changes, theirs(holes)));
+}
+
+char *ldb_record_holes(ldb *db)
+{
+    return text_of(db->files->record_holes());
+}
+
+char *ldb_scrub(ldb *db, store_scrub *pass, size_t bytes)
+{
+    return text_of(db->files->scrub(pass, bytes));
 }
 
 bool ldb_hides(ldb *db, slice first, slice last)

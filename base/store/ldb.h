@@ -12,19 +12,23 @@
 #include "files/disk_read.h"
 
 struct buf;
+struct hole_list;
 struct ldb;
 struct ldb_changes;
 struct ldb_cursor;
 struct store_bounds;
 struct store_need;
+struct store_scrub;
 struct store_snapshot;
 
 struct ldb_options {
     struct ldb_env *env;
     struct store_inspection *inspection; /* is run by ldb_open(), and must outlive the database */
+    struct hole_list *holes;             /* must outlive it too */
     size_t write_buffer_bytes, cache_bytes;
     int open_files;
     bool bloom, create, paranoid;
+    bool has_peers, has_mirror;
 };
 
 char *ldb_open(const char *path, const struct ldb_options *o, struct ldb **out);
@@ -61,6 +65,12 @@ char *ldb_delete_range(struct ldb *db, struct slice start, struct slice end);
 bool ldb_hides(struct ldb *db, struct slice first, struct slice last);
 char *ldb_reclaim(struct ldb *db);
 char *ldb_ingest(struct ldb *db, const char *store, uint64_t id, uint32_t count);
+
+/* As in store_range_ops.h and base/store/scrub.h. `holes` are those that the patch closes. */
+char *ldb_patch_range(struct ldb *db, struct slice start, struct slice end,
+                      const struct ldb_changes *changes, struct slice holes);
+char *ldb_record_holes(struct ldb *db);
+char *ldb_scrub(struct ldb *db, struct store_scrub *pass, size_t bytes);
 
 /* An empty bound is none. goes_on, which may be NULL, is asked before each step. */
 void ldb_compact_range(struct ldb *db, struct slice start, struct slice end,

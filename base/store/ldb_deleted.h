@@ -2,7 +2,10 @@
  * The range deletions of a LevelDB whose keys are still in its files. LevelDB knows nothing of them.
  * Each is an ordinary key, its *record*:
  *
- *   LDB_RANGE_PREFIX | u64 id  ->  start bytes | end bytes
+ *   LDB_RANGE_PREFIX | u64 id  ->  start bytes | end bytes | holes
+ *
+ * Only the record of a patch has holes: those that it closes, as store_hole_list.h encodes them. The
+ * write-ahead log may keep a patch before the manifest has its hole, so a start opens these again.
  *
  * An entry of the database is *dead* if it lies in such a range and has a lower sequence number than the
  * record. Every reader must pass over dead entries. ldb_files.h removes them.
@@ -22,6 +25,16 @@ namespace leveldb
 {
 
 constexpr char LDB_RANGE_PREFIX[] = "\0deleted range"; /* Its final zero is a part of it. */
+
+/* The keys of all records lie in [start, end). */
+inline Slice ldb_records_start()
+{
+    return {LDB_RANGE_PREFIX, sizeof(LDB_RANGE_PREFIX)};
+}
+inline Slice ldb_records_end()
+{
+    return {"\0deleted range\1", sizeof(LDB_RANGE_PREFIX)};
+}
 
 struct DeletedRange {
     std::string record_key, start, end;

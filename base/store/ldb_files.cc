@@ -5,6 +5,7 @@
 #include "db/db_iter.h"
 #include "db/memtable.h"
 #include "db/version_set.h"
+#include "ldb_damage.h"
 #include "ldb_reader.h"
 #include "table/merger.h"
 #include "util/coding.h"
@@ -22,13 +23,8 @@ extern "C" {
 namespace leveldb
 {
 
-static Slice record_prefix()
-{
-    return {LDB_RANGE_PREFIX, sizeof(LDB_RANGE_PREFIX)};
-}
-
 WholeFiles::WholeFiles(ldb *owner, ldb_env *env, DB *db)
-    : owner_(owner), env_(env), db_(static_cast<DBImpl *>(db))
+    : owner_(owner), env_(env), db_(static_cast<DBImpl *>(db)), damage_(db_->options_.damage)
 {
 }
 
@@ -163,31 +159,67 @@ void WholeFiles::note_write(const ldb_changes *changes)
 
 Status WholeFiles::delete_range(Slice start, Slice end)
 {
-    auto range = std::make_shared<DeletedRange>();
-    uint8_t id[sizeof(uint64_t)];
-    set_u64(id, next_id_++);
-    range->record_key = record_prefix().ToString().append(reinterpret_cast<char *>(id), sizeof(id));
-    range->start = start.ToString();
-    range->end = end.ToString();
-    std::string value;
-    PutLengthPrefixedSlice(&value, start);
-    PutLengthPrefixedSlice(&value, end);
-    ldb_changes changes = {};
-    ldb_changes_put(&changes, ours(range->record_key), ours(value));
-    Status s = write(&changes, false);
-    if (!s.ok()) {
-        return s;
-    }
-    /* Only the record itself tells which sequence number it has got. */
+    return replace_range(start, end, nullptr, {});
+}
+
+/* Only the record itself tells which sequence number it has got. */
+Status WholeFiles::find_sequence(DeletedRange *range)
+{
     std::unique_ptr<Iterator> entries(begin_reading(nullptr, true).entries);
     ldb_seek_entries(entries.get(), range->record_key);
     if (!entries->Valid() || ExtractUserKey(entries->key()) != range->record_key) {
-        ASSERT(!entries->status().ok());
-        return entries->status();
+        Status s = entries->status();
+        return s.ok() ? Status::Corruption("a new record of a deleted range is lost") : s;
     }
     range->sequence = ldb_tag(ours(entries->key())) >> 8;
-    add_range(std::move(range));
-    wake_reclaimer();
+    return {};
+}
+
+static void append_change(void *batch, slice key, const slice *value)
+{
+    if (value != nullptr) {
+        ldb_changes_put(static_cast<ldb_changes *>(batch), key, *value);
+    } else {
+        ldb_changes_delete(static_cast<ldb_changes *>(batch), key);
+    }
+}
+
+/* A range must not delete records, so one that reaches over them becomes two. */
+Status WholeFiles::replace_range(Slice start, Slice end, const ldb_changes *changes, Slice holes)
+{
+    std::lock_guard<std::mutex> lock(deleting_);
+    const Slice parts[2][2] = {
+        {start, end.compare(ldb_records_start()) < 0 ? end : ldb_records_start()},
+        {start.compare(ldb_records_end()) > 0 ? start : ldb_records_end(), end}};
+    RangeList added;
+    ldb_changes batch = {};
+    for (const auto &[from, to] : parts) {
+        if (from.compare(to) >= 0) {
+            continue;
+        }
+        auto range = added.emplace_back(std::make_shared<DeletedRange>());
+        uint8_t id[sizeof(uint64_t)];
+        set_u64(id, next_id_++);
+        range->record_key = ldb_records_start().ToString().append(reinterpret_cast<char *>(id), sizeof(id));
+        range->start = from.ToString();
+        range->end = to.ToString();
+        range->is_reused = changes != nullptr && changes->count > 0;
+        std::string value;
+        PutLengthPrefixedSlice(&value, from);
+        PutLengthPrefixedSlice(&value, to);
+        ldb_changes_put(&batch, ours(range->record_key), ours(value.append(holes.data(), holes.size())));
+    }
+    if (changes != nullptr) {
+        ldb_changes_walk(changes, append_change, &batch);
+    }
+    Status s = write(&batch, false);
+    for (const auto &range : added) {
+        s = s.ok() ? find_sequence(range.get()) : s;
+        if (s.ok()) {
+            add_range(range);
+            wake_reclaimer();
+        }
+    }
     return s;
 }
 
@@ -213,8 +245,8 @@ Status WholeFiles::status_of_text(char *error)
 /* The memtables of a database that has just been opened are empty. */
 bool WholeFiles::may_have_records()
 {
-    std::string above = record_prefix().ToString() + '\xFF';
-    Slice first = record_prefix();
+    std::string above = ldb_records_start().ToString() + '\xFF';
+    Slice first = ldb_records_start();
     Slice last = above;
     MutexLock lock(&db_->mutex_);
     bool overlaps = false;
@@ -224,15 +256,13 @@ bool WholeFiles::may_have_records()
     return overlaps;
 }
 
-Status WholeFiles::recover()
+/* Later records get higher ids than these. */
+Status WholeFiles::read_records(RangeList *out, std::string *out_holes)
 {
-    if (!may_have_records()) {
-        return {};
-    }
     std::unique_ptr<Iterator> entries(begin_reading(nullptr, false).entries);
     std::string previous;
-    ldb_seek_entries(entries.get(), record_prefix());
-    for (; entries->Valid() && entries->key().starts_with(record_prefix()); entries->Next()) {
+    ldb_seek_entries(entries.get(), ldb_records_start());
+    for (; entries->Valid() && entries->key().starts_with(ldb_records_start()); entries->Next()) {
         Slice key = ExtractUserKey(entries->key());
         uint64_t tag = ldb_tag(ours(entries->key()));
         bool is_newest = key != previous;
@@ -243,7 +273,7 @@ Status WholeFiles::recover()
         Slice value = entries->value();
         Slice start;
         Slice end;
-        if (key.size() != record_prefix().size() + sizeof(uint64_t) ||
+        if (key.size() != ldb_records_start().size() + sizeof(uint64_t) ||
             !GetLengthPrefixedSlice(&value, &start) || !GetLengthPrefixedSlice(&value, &end)) {
             return Status::Corruption("the record of a deleted range cannot be read");
         }
@@ -253,13 +283,32 @@ Status WholeFiles::recover()
         range->end = end.ToString();
         range->sequence = tag >> 8;
         range->is_reused = true; /* invariant 2 */
-        next_id_ = get_u64(ours(key).data + record_prefix().size()) + 1;
-        add_range(std::move(range));
-    }
-    if (entries->status().ok() && has_ranges()) {
-        wake_reclaimer();
+        next_id_ = std::max(next_id_, get_u64(ours(key).data + ldb_records_start().size()) + 1);
+        out->push_back(std::move(range));
+        out_holes->append(value.data(), value.size());
     }
     return entries->status();
+}
+
+/* If a block of records is lost, one that shows may have been deleted, and would destroy ingested
+ * keys. All keys are in a hole then, so none is needed unless the file comes back. */
+Status WholeFiles::recover()
+{
+    RangeList found;
+    std::string holes;
+    Status s = may_have_records() ? read_records(&found, &holes) : Status();
+    s = s.ok() ? damage_->load_holes(holes) : s;
+    if (!s.ok()) {
+        return s;
+    }
+    if (!found.empty() && !damage_->has_lost_records()) {
+        for (const auto &range : found) {
+            add_range(range);
+        }
+        wake_reclaimer();
+    }
+    damage_->set_waker([this] { wake_reclaimer(); });
+    return s;
 }
 
 } // namespace leveldb

@@ -5,6 +5,9 @@
  *   flush -> drop the files that lie wholly in a range -> rewrite the others without their dead entries
  *         -> delete the records
  *
+ * A file with a lost block in the range counts as one with dead entries, so a patch has it rewritten.
+ * The reclaimer also records new holes, and rewrites flawed files (ldb_damage.h).
+ *
  * Invariants
  *  1 No file is dropped or rewritten for a range before its record is durable. Dropping a file can
  *    uncover older values in other files, and only the record hides those.
@@ -39,10 +42,12 @@ extern "C" {
 struct ldb;
 struct ldb_changes;
 struct ldb_env;
+struct store_scrub;
 
 namespace leveldb
 {
 
+class Damage;
 class DBImpl;
 class MemTable;
 class Version;
@@ -104,12 +109,19 @@ class WholeFiles
     Iterator *show_current(const Reading &reading, Iterator *entries, bool fills_cache);
 
     Status delete_range(Slice start, Slice end);
+    /* The same, with changes that follow in the same batch, and may be null. The range may have any
+     * keys. The holes go into its record. */
+    Status replace_range(Slice start, Slice end, const ldb_changes *changes, Slice holes);
 
     /* ---- changes of files: ldb_reclaim.cc ---- */
 
-    /* Waits until the ranges that are deleted by now have no record any more. */
+    /* Waits until the ranges that are deleted by now have no record any more, and until the
+     * files that are flawed by now are rewritten. */
     Status await_reclaimed();
     Status ingest(const std::vector<std::string> &paths);
+    /* Returns when the manifest has the present holes. */
+    Status record_holes();
+    Status scrub(store_scrub *pass, size_t bytes);
 
     /* ---- ldb_steps.cc ---- */
 
@@ -130,6 +142,8 @@ class WholeFiles
     uint64_t reserve_number();
 
     bool may_have_records();
+    Status read_records(RangeList *out, std::string *out_holes);
+    Status find_sequence(DeletedRange *range);
     SharedRanges ranges();
     Status write(ldb_changes *changes, bool sync);
     static Status status_of_text(char *error);
@@ -139,6 +153,7 @@ class WholeFiles
     Status in_background(const std::function<Status()> &job);
     std::unique_ptr<Iterator> open_table(const FileMetaData &file);
 
+    Status run_round();
     Status reclaim(const SharedRanges &ranges);
     Status find_unclean(const RangeList &ranges, std::set<uint64_t> *clean, Files *droppable,
                         Files *mixed);
@@ -163,8 +178,11 @@ class WholeFiles
     ldb *const owner_;
     ldb_env *const env_;
     DBImpl *const db_;
+    Damage *const damage_;
     std::atomic<bool> has_ranges_{false}, is_stopping_{false};
-    std::atomic<uint64_t> next_id_{1};
+
+    std::mutex deleting_; /* is held from the write of a record until its range is listed */
+    uint64_t next_id_ = 1; /* It guards this too. */
 
     /* The database's mutex guards these. */
     SharedRanges ranges_;

@@ -182,7 +182,9 @@ class Levels
         delete all;
         db->mutex_.Lock();
         if (s.ok()) {
-            edit.AddFile(0, merged.number, merged.file_size, merged.smallest, merged.largest);
+            if (merged.file_size > 0) { /* All their blocks may be lost. */
+                edit.AddFile(0, merged.number, merged.file_size, merged.smallest, merged.largest);
+            }
             s = db->versions_->LogAndApply(&edit, &db->mutex_);
         }
         db->pending_outputs_.erase(merged.number);

@@ -13,6 +13,7 @@
 #include "db/memtable.h"
 #include "db/table_cache.h"
 #include "db/version_set.h"
+#include "ldb_damage.h"
 #include "ldb_patch.h"
 #include "table/block.h"
 #include "table/filter_block.h"
@@ -66,12 +67,16 @@ struct ExpectedBlock final : RandomAccessFile {
 
     Status Read(uint64_t offset, size_t n, Slice *result, char *scratch) const override
     {
-        Status s = file->Read(offset, n, result, scratch);
-        if (s.ok() && !store_block_is_expected(ours(checksum), ours(*result).data + n)) {
-            return Status::Corruption(static_cast<const StoredTable *>(file)->path,
-                                      "a block belongs to another place");
-        }
-        return s;
+        const auto *stored = static_cast<const StoredTable *>(file);
+        auto judge = [&](const Status &s) {
+            return s.ok() && !store_block_is_expected(ours(checksum), ours(*result).data + n)
+                       ? Status::Corruption(stored->path, "a block belongs to another place")
+                       : s;
+        };
+        Status s = judge(stored->Read(offset, n, result, scratch));
+        return !s.ok() && stored->damage->may_absorb(s)
+                   ? judge(stored->read_again(offset, n, result, scratch))
+                   : s;
     }
 };
 
@@ -106,6 +111,13 @@ Status read_block(RandomAccessFile *file, const Place &place, BlockRef *out)
     return s.ok() && *out == nullptr ? Status::Corruption("bad entry in block") : s;
 }
 
+/* It stands for one that is lost (ldb_damage.h). */
+BlockRef empty_block()
+{
+    const uint32_t restarts = 0;
+    return BlockRef(ldb_block_decode(slice_make(&restarts, sizeof(restarts))));
+}
+
 /* An open table file. Its blocks are numbered by their entries in the index. */
 struct TableFile {
     RandomAccessFile *file = nullptr;
@@ -124,14 +136,54 @@ struct TableFile {
         return out->decode(theirs(ldb_block_value(index.get(), number)));
     }
 
-    /* Whether this is the file that the manifest describes. Without checksums in the index, it may
-     * have been written by the library, which rounds the last key up. */
-    bool ends_with(slice key) const
+    const StoredTable &stored() const
     {
-        Place place;
-        return index->count > 0 && place_of(index->count - 1, &place) &&
-               (place.checksum.empty() ||
-                slice_eq(ldb_block_key(index.get(), index->count - 1), key));
+        return *static_cast<StoredTable *>(file);
+    }
+
+    bool is_lost(uint32_t number) const
+    {
+        return stored().damage->is_lost(stored().number, number);
+    }
+
+    /* Returns whether the error has made a hole of the block. */
+    bool lose(uint32_t number, const Status &error) const
+    {
+        return stored().damage->may_absorb(error) &&
+               stored().damage->lose(stored().number, index.get(), number, error);
+    }
+
+    Status without_damage(const Status &s) const
+    {
+        Damage *damage = stored().damage;
+        bool is_noted = damage->may_absorb(s) && damage->note_flaw(stored().number, s);
+        return is_noted || s.IsCorruption() ? Status() : s;
+    }
+
+    Status read_index(uint64_t file_size, Footer *footer)
+    {
+        if (file_size < Footer::kEncodedLength) {
+            return Status::Corruption("a table file is shorter than its footer");
+        }
+        char space[Footer::kEncodedLength];
+        Slice bytes;
+        auto read_by = [&](auto read) {
+            Status s = (stored().*read)(file_size - sizeof(space), sizeof(space), &bytes, space);
+            s = s.ok() ? footer->DecodeFrom(&bytes) : s;
+            /* The footer has no checksum, and the library allocates what a handle says. */
+            if (s.ok() && std::max(footer->index_handle().size(),
+                                   footer->metaindex_handle().size()) > file_size) {
+                s = Status::Corruption(stored().path, "its footer is damaged");
+            }
+            return s.ok() ? read_block(file, {footer->index_handle(), {}}, &index) : s;
+        };
+        Status s = read_by(&StoredTable::Read);
+        s = stored().damage->may_absorb(s) ? read_by(&StoredTable::read_again) : s;
+        if (s.ok() && stored().last_key.len != 0 &&
+            !ldb_index_ends_with(index.get(), stored().last_key)) {
+            s = Status::Corruption(stored().path, "it is not the file that the manifest lists");
+        }
+        return s;
     }
 
     /* Reads the block of names, and the filters if there is a policy. A file can be read without either,
@@ -139,9 +191,11 @@ struct TableFile {
     Status read_names(const FilterPolicy *policy, const BlockHandle &names_place)
     {
         BlockContents contents;
-        Status s = ReadBlock(file, ReadOptions(), names_place, &contents);
+        ExpectedBlock expected;
+        expected.file = file;
+        Status s = ReadBlock(&expected, ReadOptions(), names_place, &contents);
         if (!s.ok()) {
-            return s.IsCorruption() ? Status() : s;
+            return without_damage(s);
         }
         Block names(contents);
         std::unique_ptr<Iterator> it(names.NewIterator(BytewiseComparator()));
@@ -169,7 +223,7 @@ struct TableFile {
                 filter = ours(data);
             }
         }
-        return s.IsCorruption() ? Status() : s;
+        return without_damage(s);
     }
 
     int64_t memory_bytes() const
@@ -201,8 +255,16 @@ struct TableFile {
             return Status::OK();
         }
         Place place;
-        Status s = place_of(number, &place) ? read_block(file, place, out)
-                                            : Status::Corruption("bad block handle");
+        Status s;
+        bool is_gone = is_lost(number);
+        if (!is_gone) {
+            s = place_of(number, &place) ? read_block(file, place, out)
+                                         : Status::Corruption("bad block handle");
+        }
+        if (is_gone || (!s.ok() && lose(number, s))) {
+            *out = empty_block();
+            return Status::OK();
+        }
         if (s.ok() && fills_cache) {
             ldb_cache_put(cache, &slots[number], out->get(), is_scanned);
         }
@@ -219,14 +281,14 @@ struct TableFile {
             return Status::OK();
         }
         Place place;
-        if (!store_has_lookup_shortcuts() || !place_of(number, &place) ||
+        if (!store_has_lookup_shortcuts() || !place_of(number, &place) || is_lost(number) ||
             (fills_cache && ldb_cache_admits(cache, &slots[number]))) {
             return load(number, fills_cache, out);
         }
-        StoredBlock stored;
+        StoredBlock block;
         ldb_found entry;
-        Status s = stored.read(file, place);
-        if (s.ok() && !ldb_stored_seek(ours(stored.contents.data), key, &entry)) {
+        Status s = block.read(file, place);
+        if (s.ok() ? !ldb_stored_seek(ours(block.contents.data), key, &entry) : lose(number, s)) {
             return load(number, fills_cache, out);
         }
         if (s.ok() && entry.key.len != 0) {
@@ -346,35 +408,23 @@ Status Table::Open(const Options &options, RandomAccessFile *file, uint64_t file
                    Table **table)
 {
     *table = nullptr;
-    if (file_size < Footer::kEncodedLength) {
-        return Status::Corruption("a table file is shorter than its footer");
-    }
-    char space[Footer::kEncodedLength];
-    Slice bytes;
-    Footer footer;
-    auto rep = std::make_unique<Rep>();
-    Status s = file->Read(file_size - sizeof(space), sizeof(space), &bytes, space);
-    s = s.ok() ? footer.DecodeFrom(&bytes) : s;
     const auto *stored = static_cast<StoredTable *>(file);
-    /* The footer has no checksum, and the library allocates what a handle says. */
-    if (s.ok() &&
-        std::max(footer.index_handle().size(), footer.metaindex_handle().size()) > file_size) {
-        s = Status::Corruption(stored->path, "its footer is damaged");
-    }
-    s = s.ok() ? read_block(file, {footer.index_handle(), {}}, &rep->index) : s;
-    if (s.ok() && stored->last_key.len != 0 && !rep->ends_with(stored->last_key)) {
-        s = Status::Corruption(stored->path, "it is not the file that the manifest lists");
-    }
-    if (!s.ok()) {
-        return s;
-    }
+    auto rep = std::make_unique<Rep>();
     rep->file = file;
     rep->cache = static_cast<ldb_cache *>(options.decoded_blocks);
-    rep->data_end = footer.metaindex_handle().offset();
-    rep->slots.resize(rep->index->count);
     rep->shape = options.shape;
-    bool has_filters = ldb_shape_wants_filters(rep->shape, stored->number);
-    s = rep->read_names(has_filters ? options.filter_policy : nullptr, footer.metaindex_handle());
+    Footer footer;
+    bool is_lost = rep->is_lost(Damage::WHOLE_FILE);
+    Status s = is_lost ? Status() : rep->read_index(file_size, &footer);
+    if (is_lost || (!s.ok() && stored->damage->lose(stored->number, nullptr, Damage::WHOLE_FILE, s))) {
+        rep->index = empty_block();
+        s = Status::OK();
+    } else if (s.ok()) {
+        rep->data_end = footer.metaindex_handle().offset();
+        rep->slots.resize(rep->index->count);
+        bool has_filters = ldb_shape_wants_filters(rep->shape, stored->number);
+        s = rep->read_names(has_filters ? options.filter_policy : nullptr, footer.metaindex_handle());
+    }
     if (s.ok()) {
         ldb_shape_count_index(rep->shape, rep->memory_bytes());
         *table = new Table(rep.release());
@@ -854,6 +904,14 @@ class ManyLookup
 };
 
 } // namespace leveldb
+
+/* Without checksums in the index, the library may have written the file, and rounded the key up. */
+bool ldb_index_ends_with(const ldb_block *index, slice key)
+{
+    leveldb::Place place;
+    return index->count > 0 && place.decode(theirs(ldb_block_value(index, index->count - 1))) &&
+           (place.checksum.empty() || slice_eq(ldb_block_key(index, index->count - 1), key));
+}
 
 void ldb_warm_tables(leveldb::DB *db, const store_need *need, disk_mode pass)
 {

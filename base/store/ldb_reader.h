@@ -15,6 +15,7 @@ extern "C" {
 struct ldb;
 namespace leveldb
 {
+class Damage;
 class MemTable;
 }
 
@@ -24,7 +25,17 @@ struct StoredTable : leveldb::RandomAccessFile {
     std::string path;
     uint64_t number = 0;
     slice last_key = {}; /* by the manifest; empty if this process has written the file */
+    leveldb::Damage *damage = nullptr;
+
+    /* As Read(), but with no byte from an earlier read. */
+    virtual leveldb::Status read_again(uint64_t offset, size_t n, leveldb::Slice *result,
+                                       char *scratch) const = 0;
 };
+
+/* Of a call on a file that has returned 0 or an errno. */
+leveldb::Status ldb_status_of(const std::string &path, int error);
+/* Whether this is the index of the file whose last key the manifest has. */
+bool ldb_index_ends_with(const ldb_block *index, slice key);
 
 leveldb::DB *ldb_database(ldb *db);
 /* The file behind an iterator of the library's TableCache that has opened. */

@@ -3,6 +3,7 @@
 #include "db/filename.h"
 #include "db/table_cache.h"
 #include "db/version_set.h"
+#include "ldb_damage.h"
 #include "ldb_files.h"
 #include "ldb_reader.h"
 #include "ldb_steps.h"
@@ -70,6 +71,10 @@ void WholeFiles::wake_reclaimer()
 
 void WholeFiles::stop_reclaimer()
 {
+    damage_->set_waker(nullptr);
+    if (damage_->has_unrecorded_holes()) {
+        record_holes(); /* If that fails, no file has changed, and the damage is found again. */
+    }
     std::unique_lock<std::mutex> lock(mutex_);
     is_stopping_ = true;
     changed_.notify_all();
@@ -97,8 +102,7 @@ void WholeFiles::run_reclaimer()
         }
         uint64_t round = rounds_wanted_;
         lock.unlock();
-        SharedRanges list = ranges();
-        Status s = list != nullptr ? reclaim(list) : Status();
+        Status s = run_round();
         bool is_unfit = s.IsNotSupportedError();
         if (s.ok() || is_unfit) {
             s = in_background([&] { return remove_retired(&has_retired); });
@@ -117,9 +121,58 @@ void WholeFiles::run_reclaimer()
     }
 }
 
+Status WholeFiles::run_round()
+{
+    Status s = record_holes();
+    SharedRanges list = ranges();
+    if (s.ok() && list != nullptr) {
+        s = reclaim(list);
+    }
+    for (Files flawed; s.ok() && !is_stopping_ && !(flawed = damage_->flawed_files()).empty();) {
+        s = trim(flawed[0], std::make_shared<const RangeList>());
+    }
+    return s.ok() ? record_holes() : s; /* It also reports the files that are gone now. */
+}
+
+Status WholeFiles::record_holes()
+{
+    if (!damage_->has_reports()) {
+        return {};
+    }
+    return in_background([&] {
+        VersionEdit nothing;
+        Status s = damage_->has_unrecorded_holes() ? apply(&nothing, NOTICED_BY_NONE) : Status();
+        if (s.ok()) {
+            damage_->settle();
+        }
+        return s;
+    });
+}
+
+Status WholeFiles::scrub(store_scrub *pass, size_t bytes)
+{
+    db_->mutex_.Lock();
+    Version *version = db_->versions_->current();
+    version->Ref();
+    db_->mutex_.Unlock();
+    Files files;
+    for (int level = 0; level < config::kNumLevels; level++) {
+        for (const FileMetaData *file : files_of_level(version, level)) {
+            FileMetaData &copy = files.emplace_back(); /* Reads change the other fields. */
+            copy.number = file->number;
+            copy.file_size = file->file_size;
+            copy.largest = file->largest;
+        }
+    }
+    Status s = damage_->scrub(std::move(files), pass, bytes);
+    MutexLock lock(&db_->mutex_);
+    version->Unref();
+    return s;
+}
+
 Status WholeFiles::await_reclaimed()
 {
-    if (!has_ranges()) {
+    if (!has_ranges() && !damage_->has_reports()) {
         return {};
     }
     wake_reclaimer();
@@ -309,6 +362,7 @@ Status WholeFiles::find_unclean(const RangeList &ranges, std::set<uint64_t> *cle
             if (s.ok() && !is_droppable && !is_mixed && range->meets(first, last)) {
                 s = has_dead(file, *range, &is_mixed);
             }
+            is_mixed |= damage_->has_lost(file.number, range->start, range->end);
         }
         if (is_droppable || is_mixed) {
             (is_droppable ? droppable : mixed)->push_back(file);
@@ -338,10 +392,27 @@ Status WholeFiles::trim(const FileMetaData &file, const SharedRanges &ranges)
     return s;
 }
 
+/* A lost block may have uncovered records that were deleted long ago. They go too. */
 Status WholeFiles::delete_records(const RangeList &ranges)
 {
+    RangeList doomed = ranges;
+    if (damage_->has_lost_records()) {
+        std::lock_guard<std::mutex> lock(deleting_);
+        RangeList stored;
+        std::string holes;
+        Status s = read_records(&stored, &holes);
+        if (!s.ok()) {
+            return s;
+        }
+        SharedRanges known = this->ranges();
+        std::copy_if(stored.begin(), stored.end(), std::back_inserter(doomed), [&](const auto &one) {
+            return std::none_of(known->begin(), known->end(), [&](const auto &other) {
+                return one->record_key == other->record_key;
+            });
+        });
+    }
     ldb_changes changes = {};
-    for (const auto &range : ranges) {
+    for (const auto &range : doomed) {
         ldb_changes_delete(&changes, ours(range->record_key));
     }
     return write(&changes, true);
@@ -434,6 +505,7 @@ Status WholeFiles::clear_spans(const Files &tables)
             s = await_reclaimed();
         }
         s = s.ok() ? has_entries(table, &is_used) : s;
+        is_used |= damage_->has_lost(0, table.smallest.user_key(), table.largest.user_key());
         if (s.ok() && is_used) {
             doomed.push_back(&table);
         }

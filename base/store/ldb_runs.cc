@@ -15,6 +15,7 @@
 #include "db/db_impl.h"
 #include "db/memtable.h"
 #include "db/version_set.h"
+#include "ldb_damage.h"
 #include "ldb_patch.h"
 #include "ldb_steps.h"
 #include "table/merger.h"
@@ -247,7 +248,9 @@ class Runs
             }
         }
         tables.push_back(table);
-        if (has_room(ExtractUserKey(tables.front().first), ExtractUserKey(table.last))) {
+        Slice first = ExtractUserKey(tables.front().first);
+        Slice last = ExtractUserKey(table.last);
+        if (!db_->options_.damage->has_lost(0, first, last) && has_room(first, last)) {
             tables_.insert(tables_.end(), tables.begin(), tables.end());
         }
     }

@@ -9,6 +9,7 @@
  * unknown then, and LevelDB itself would append behind it (only a failed sync stops it). Every
  * later write gets the same error. Reads go on. Damage that a read meets closes the store in the
  * same way: who keeps a replica in it learns so at the next write, and must not go on as one.
+ * In a store that makes holes, damage in a table does not get this far (ldb_damage.h).
  */
 #include "base/check.h"
 #include "base/disk/space.h"
@@ -18,7 +19,9 @@
 #include "base/mem.h"
 #include "base/metrics.h"
 #include "base/scoped.h"
+#include "base/store/holes.h"
 #include "base/store/inspect.h"
+#include "base/store/scrub.h"
 #include "base/store/sizes.h"
 #include "files/disk_read.h"
 #include "files/fs.h"
@@ -180,6 +183,8 @@ static struct ldb_options options_of(const struct store_options *o)
         .bloom = o->bloom,
         .create = !o->must_exist,
         .paranoid = o->paranoid,
+        .has_peers = o->has_peers,
+        .has_mirror = o->mirror != NULL,
     };
 }
 
@@ -226,6 +231,7 @@ static struct status *open_db(struct store_ldb *s, const struct store_options *o
                                   .log_bytes = counter(o, "log"),
                                   .table_bytes = counter(o, "tables")};
     options.env = s->env = ldb_env_create(s->path, &env);
+    options.holes = s->base.holes;
     options.inspection = s->inspection = store_inspection_create(s->path, o);
     char *err = ldb_open(s->path, &options, &s->db);
     struct status *st = store_inspection_error(s->inspection);
@@ -268,6 +274,9 @@ struct status *store_leveldb_open(const char *path, const struct store_options *
     s->is_replayed = o->replayed;
     s->has_filters = o->bloom;
     s->given_bytes = counter(o, "store");
+    if (o->makes_holes) {
+        store_allow_holes(&s->base);
+    }
     disk_read_add_metrics();
     struct status *st = open_db(s, o);
     if (st != NULL) {
@@ -501,12 +510,41 @@ static void ldb_compact(struct store *base, struct slice start, struct slice end
     ldb_compact_range(of(base)->db, start, end, NULL, NULL);
 }
 
+struct status *store_scrub_tables(struct store *s, struct store_scrub *pass, size_t bytes)
+{
+    if (s->db == NULL) { /* A store in memory has no tables. */
+        pass->is_done |= bytes != 0;
+        return NULL;
+    }
+    char *err = ldb_scrub(s->db, pass, bytes);
+    return err == NULL ? NULL : status_take(of(s)->path, err);
+}
+
 /* ---- base/store/range.h ---- */
 
 static struct status *range_delete(struct store *base, struct slice start, struct slice end)
 {
     TRY(earlier_failure(of(base)));
     return written(of(base), ldb_delete_range(of(base)->db, start, end));
+}
+
+static struct status *range_patch(struct store *base, struct slice start, struct slice end,
+                                  struct store_batch *batch)
+{
+    struct store_ldb *s = of(base);
+    TRY(earlier_failure(s));
+    SCOPED_BUF(holes);
+    hole_list_encode_range(base->holes, start, end, &holes);
+    if (s->given_bytes != NULL) {
+        metric_add(s->given_bytes, (int64_t)batch->bytes);
+    }
+    return written(s, ldb_patch_range(s->db, start, end, &((struct ldb_batch *)batch)->changes,
+                                      buf_slice(&holes)));
+}
+
+static struct status *record_holes(struct store *base)
+{
+    return written(of(base), ldb_record_holes(of(base)->db));
 }
 
 static bool range_is_hidden(struct store *base, struct slice start, struct slice end)
@@ -581,6 +619,8 @@ static struct status *stage_remove(struct store *base, uint64_t id)
 
 static const struct store_range_ops range_ops = {
     .delete_range = range_delete,
+    .patch = range_patch,
+    .record_holes = record_holes,
     .hides = range_is_hidden,
     .reclaim = range_reclaim,
     .table_begin = stage_table_begin,

@@ -166,15 +166,30 @@ static int read_ahead(const struct store_table *t, struct stream *s, uint64_t of
     return error;
 }
 
+/* `error` is the result of reading those bytes. */
+static int verify(const struct store_table *t, uint64_t offset, size_t len, const uint8_t *bytes,
+                  int error)
+{
+    if (error != 0 || (len == FOOTER && offset + len == t->size)) {
+        return error == EINVAL ? EBADMSG : error; /* an offset that no file has */
+    }
+    return len > CRC && store_crc_holds(bytes, len - CRC, bytes + len - CRC) ? 0 : EBADMSG;
+}
+
 int store_table_read(const struct store_table *t, uint64_t offset, size_t len, uint8_t *out)
 {
     bool may_follow = len <= WINDOW_BYTES / 4 && offset < t->size && len <= t->size - offset;
     struct stream *s = may_follow && !disk_read_is_sparing() ? follow(t, offset, len) : NULL;
     int error = s != NULL ? read_ahead(t, s, offset, len, out) : read_exactly(t, offset, len, out);
-    if (error != 0 || (len == FOOTER && offset + len == t->size)) {
-        return error == EINVAL ? EBADMSG : error; /* an offset that no file has */
-    }
-    return len > CRC && store_crc_holds(out, len - CRC, out + len - CRC) ? 0 : EBADMSG;
+    return verify(t, offset, len, out, error);
+}
+
+int store_table_read_again(const struct store_table *t, uint64_t offset, size_t len, uint8_t *out)
+{
+    uint64_t page = (uint64_t)sysconf(_SC_PAGESIZE), at = disk_file_start(t->file) + offset;
+    (void)posix_fadvise(disk_file_fd(t->file), (off_t)(at - at % page),
+                        (off_t)((at % page + len + page - 1) / page * page), POSIX_FADV_DONTNEED);
+    return verify(t, offset, len, out, read_exactly(t, offset, len, out));
 }
 
 static bool uncompress_block(struct buf *b)

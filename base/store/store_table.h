@@ -29,6 +29,8 @@ int store_table_open(struct store_tables *ts, const char *path, struct store_tab
 void store_table_close(struct store_table *t);
 /* One block with its trailer, or the footer: LevelDB asks for nothing else. */
 int store_table_read(const struct store_table *t, uint64_t offset, size_t len, uint8_t *out);
+/* The same after an error. It reads nothing ahead, and asks the disk again. */
+int store_table_read_again(const struct store_table *t, uint64_t offset, size_t len, uint8_t *out);
 /* A block's own checksum also holds at a wrong offset, so its place repeats it. The places of
  * release 0.11 and earlier have none. */
 bool store_block_is_expected(struct slice checksum, const uint8_t *block_end);

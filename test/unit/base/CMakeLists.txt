@@ -1,5 +1,5 @@
 # One program per file of base/, named after it.
-foreach(subject account arena buf cgroup config cpu_share defect disk_budget disk_judge encryption failpoint fiber ldb_patch log loop loops name_lookup sim stack status store store_damage store_files store_hot store_range store_sizes store_walk tcp version)
+foreach(subject account arena buf cgroup config cpu_share defect disk_budget disk_judge encryption failpoint fiber ldb_patch log loop loops name_lookup sim stack status store store_damage store_files store_holes store_hot store_range store_sizes store_walk tcp version)
   sherd_test(test_base_${subject} SOURCES ${CMAKE_CURRENT_LIST_DIR}/test_${subject}.c LINK sherd::base)
 endforeach()
 
@@ -12,6 +12,8 @@ target_include_directories(test_base_store_walk PRIVATE ${source_dir}/base)
 target_include_directories(test_base_ldb_patch PRIVATE ${source_dir}/base)
 target_include_directories(test_base_store_sizes PRIVATE ${source_dir}/base)
 target_link_options(test_base_store_sizes PRIVATE -Wl,--wrap=fdatasync)
+target_include_directories(test_base_store_holes PRIVATE ${source_dir}/base ${source_dir}/test/lib)
+target_link_options(test_base_store_holes PRIVATE -Wl,--wrap=disk_read)
 target_link_options(test_base_loop PRIVATE -Wl,--wrap=clock_gettime)
 target_link_options(test_base_config PRIVATE -Wl,--wrap=cores_loops_each)
 target_include_directories(test_base_disk_judge PRIVATE ${source_dir}/base)
