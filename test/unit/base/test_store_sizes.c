@@ -185,7 +185,7 @@ static void check_rows(struct fixture *f)
     unsigned count = 0;
     buf_clear(&b);
     assert_true(
-        store_merge_walk(f->store, &b, slice_str("\xff\xff\xff\xff\xff"), count_row, &count));
+        store_merge_walk(f->store, 0, &b, slice_str("\xff\xff\xff\xff\xff"), count_row, &count));
     assert_int_equal(count, f->rows);
     buf_deinit(&b);
 }

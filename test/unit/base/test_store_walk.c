@@ -102,7 +102,7 @@ static bool compare(struct fixture *f, uint64_t from, uint64_t to, enum status_c
     assert_true(!store_iter_valid(it) || slice_cmp(store_iter_key(it), end) >= 0);
     status_free(store_iter_close(it, st));
     int calls = 0;
-    return store_merge_walk(f->store, &f->key, end, stop, &calls);
+    return store_merge_walk(f->store, 0, &f->key, end, stop, &calls);
 }
 
 enum { MANY = 300 };
