@@ -297,7 +297,8 @@ static void walk(struct input *in, struct store_map *map)
     in->next = in->start;
     in->has_stopped = false;
     make_key(&pos, in->start);
-    bool is_done = store_merge_walk(&(struct store){.map = map, .db = (struct ldb *)(void *)in}, &pos, make_key(&key, in->end), see, in);
+    struct store store = {.holes = &(struct hole_list){0}, .map = map, .db = (struct ldb *)(void *)in};
+    bool is_done = store_merge_walk(&store, 0, &pos, make_key(&key, in->end), see, in);
     ASSERT(is_done || in->is_damaged || in->may_give_up);
     if (may_lie(in) || in->has_stopped) {
         return;

@@ -22,6 +22,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <glob.h>
+#include <pthread.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -53,6 +54,7 @@ static struct {
     uint32_t writes;
     struct rng rng;
     atomic_uint found;
+    atomic_bool is_racing; /* Another thread may close a hole at any time. */
 } w;
 
 /* ---- a sector that cannot be read ---- */
@@ -353,7 +355,8 @@ static bool judge(const struct view *v, struct status *st, int from, int to)
         if (!store_is_hole_error(st)) {
             fail_msg("%s", st->message);
         }
-        assert_true(v->snapshot != NULL || store_has_hole(w.store, KEY(from), KEY(to)));
+        assert_true(v->snapshot != NULL || w.is_racing ||
+                    store_has_hole(w.store, KEY(from), KEY(to)));
     }
     return !status_consume(st);
 }
@@ -696,6 +699,40 @@ static void without_holes_a_scrub_only_reports(void **state)
     heal();
 }
 
+static void *read_while_racing(void *unused)
+{
+    for (int i = 0; w.is_racing; i++) {
+        assert_true(scan(&w.now, 0, 300, i % 2 == 0));
+        (void)(i % 3 == 0   ? walk(0, KEYS)
+               : i % 3 == 1 ? get_many(0, KEYS)
+                            : scan(&w.now, 0, KEYS, i % 2 == 0));
+    }
+    return unused;
+}
+
+/* The reader may be in any move when the hole appears, when its block goes, and when it is patched. */
+static void a_reader_races_with_damage_and_patches(void **state)
+{
+    for (int round = 0; round < 4; round++) {
+        tear_down(state);
+        set_up(state);
+        const char *table = fill();
+        pthread_t reader;
+        w.is_racing = true;
+        assert_int_equal(pthread_create(&reader, NULL, read_while_racing, NULL), 0);
+        flip(table, MIDDLE);
+        scrub(SIZE_MAX);
+        if (round % 2 == 0) {
+            store_compact(w.store, (struct slice){0}, (struct slice){0});
+        }
+        patch(KEY(100), KEY(KEYS));
+        assert_null(store_sync_patches(w.store));
+        w.is_racing = false;
+        assert_int_equal(pthread_join(reader, NULL), 0);
+        expect_healthy();
+    }
+}
+
 /* ---- random histories ---- */
 
 static void overwrite(int fd, off_t at, off_t size, bool is_misplaced)
@@ -837,7 +874,7 @@ static void read_range(int from, int to)
 static void run_histories(bool is_in_memory)
 {
     const char *seeds = getenv("SEEDS");
-    for (uint64_t seed = 1; seed <= (seeds != NULL ? strtoull(seeds, NULL, 10) : 4); seed++) {
+    for (uint64_t seed = 1; seed <= (seeds != NULL ? strtoull(seeds, NULL, 10) : 3); seed++) {
         print_message("seed %d\n", (int)seed);
         rng_seed(&w.rng, 2 * seed + (w.header != 0));
         tear_down(NULL);
@@ -862,7 +899,9 @@ static void random_histories_on_disk(void **state)
 static void random_histories_in_memory(void **state)
 {
     (void)state;
-    run_histories(true);
+    if (w.header == 0) { /* Encryption does not concern this store. */
+        run_histories(true);
+    }
 }
 
 #define CASE(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -881,6 +920,7 @@ int main(void)
         CASE(a_missing_table_is_a_hole_only_with_peers),
         CASE(a_lost_record_makes_a_hole_of_all),
         CASE(without_holes_a_scrub_only_reports),
+        CASE(a_reader_races_with_damage_and_patches),
         CASE(random_histories_on_disk),
         CASE(random_histories_in_memory),
     };

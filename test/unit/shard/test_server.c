@@ -103,7 +103,7 @@ static void deleted_commit_records_are_compacted_once(void **state)
         ops.approximate_size = pretend_size;
         ops.compact = count_sweep;
         ops.flush = skip_flush;
-        struct store observed = {.ops = &ops, .deletions = store->deletions};
+        struct store observed = {.ops = &ops, .holes = store->holes, .deletions = store->deletions};
         servers[1]->o.state = &observed;
         row_bytes = is_large ? 1 << 30 : 1 << 20;
         row_sweeps = record_sweeps = 0;
