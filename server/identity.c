@@ -5,7 +5,7 @@
  *   node 3
  *   nonce 9f3c...
  *   cluster 7d21... name
- *   member 1
+ *   member 1 generation 7          the generation counts the saves, from cluster version 12 on
  *   version 2                      (format 4) the cluster's: older binaries refuse the directory
  *   formed 1 0a33...
  *   formed 2 ...
@@ -19,13 +19,15 @@
 #include "identity.h"
 
 #include "base/buf.h"
-#include "base/disk/space.h"
-#include "base/disk_sync.h"
+#include "base/check.h"
+#include "base/disk/small_file.h"
 #include "base/mem.h"
+#include "base/order.h"
+#include "base/scoped.h"
+#include "base/store/mirror.h"
 #include "base/version.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -33,27 +35,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 #include <xxhash.h>
-
-static struct status *io_error(const char *what, const char *path)
-{
-    int e = errno;
-    struct status *st = status_sql(IO, e == ENOSPC || e == EDQUOT ? "53100" : "58030",
-                                   "%s \"%s\": %s", what, path, strerror(e));
-    switch (e) {
-    case EACCES:
-    case EPERM:
-    case EROFS:
-        return status_hint(
-            st, "The server's user must own the data directory and be able to write to it.");
-    case ENOTDIR:
-        return status_hint(st, "storage.data_dir must name a directory, or one to be made.");
-    case ENOSPC:
-    case EDQUOT:
-        return status_hint(st, "Free some space on the file system.");
-    default:
-        return st;
-    }
-}
 
 static struct status *make_dirs(const char *path)
 {
@@ -67,10 +48,10 @@ static struct status *make_dirs(const char *path)
         *p = '\0';
         struct stat info;
         if (mkdir(copy, 0700) != 0 && errno != EEXIST) {
-            st = io_error("cannot create directory", copy);
+            st = small_file_error("cannot create directory", copy);
         } else if (stat(copy, &info) == 0 && !S_ISDIR(info.st_mode)) {
             errno = ENOTDIR;
-            st = io_error("cannot use", copy);
+            st = small_file_error("cannot use", copy);
         }
         *p = was;
         if (was == '\0') {
@@ -88,9 +69,30 @@ static uint64_t checksum(const char *text)
     return end == NULL ? 0 : XXH3_64bits(text, (size_t)(end - text) + 1);
 }
 
-static struct status *damaged(const char *path)
+/* A valid file that names no generation has the first. */
+static uint64_t generation_of(struct slice content)
 {
-    return status_hint(status_new(CORRUPT, "%s/identity is damaged", path),
+    SCOPED_ARENA(a);
+    const char *text = arena_printf(a, "%.*s", (int)content.len,
+                                    content.len > 0 ? (const char *)content.data : "");
+    const char *end = strstr(text, "\nend"), *word = strstr(text, "\nmember ");
+    uint64_t generation = 1;
+    if (end == NULL || strlen(text) != content.len ||
+        strcmp(end, arena_printf(a, "\nend %" PRIx64 "\n", checksum(text))) != 0) {
+        return 0;
+    }
+    return word != NULL && sscanf(word, " member %*u generation %" SCNu64, &generation) == 1
+               ? generation
+               : 1;
+}
+
+/* A process has one data directory. */
+static struct small_file file = {.name = "identity", .generation_of = generation_of};
+static _Atomic uint64_t last_generation;
+
+static struct status *damaged(const char *path, const char *state)
+{
+    return status_hint(status_new(CORRUPT, "%s/identity is %s", path, state),
                        "Restore the file from a copy, or give the node a new directory and a new "
                        "node id.");
 }
@@ -160,26 +162,27 @@ static struct status *parse(const char *path, char *text, struct identity *out)
         } else if (sscanf(l, "end %" SCNx64, &a) == 1 && a == sum) {
             has_end = true;
         } else {
-            return damaged(path);
+            return damaged(path, "damaged");
         }
     }
-    return has_end && out->nonce != 0 ? check_version(path, out) : damaged(path);
+    return has_end && out->nonce != 0 ? check_version(path, out) : damaged(path, "damaged");
 }
 
 struct status *identity_save(const char *data_dir, const struct identity *id)
 {
-    char *path = mem_printf("%s/identity", data_dir);
-    char *temp = mem_printf("%s/identity.new", data_dir);
-    struct buf b = {0};
-    struct status *st = NULL;
-    int fd = -1, dir = -1;
+    ASSERT(file.dir != NULL && strcmp(file.dir, data_dir) == 0);
+    SCOPED_BUF(b);
     bool is_new = id->version >= version_of(FEATURE_IDENTITY_4);
     int format = is_new ? 4 : 3;
     buf_printf(&b,
                "sherd-identity %d\nnode %" PRIu64 "\nnonce %" PRIx64 "\ncluster %" PRIx64
-               " %s\nmember %d\n",
-               id->is_born_encrypted ? IDENTITY_FORMAT : format, id->node_id, id->nonce, id->cluster_id,
-               id->cluster_name, id->is_member);
+               " %s\nmember %d",
+               id->is_born_encrypted ? IDENTITY_FORMAT : format, id->node_id, id->nonce,
+               id->cluster_id, id->cluster_name, id->is_member);
+    if (id->version >= version_of(FEATURE_REPAIRS)) { /* Older releases read past it. */
+        buf_printf(&b, " generation %" PRIu64, ++last_generation);
+    }
+    buf_put_u8(&b, '\n');
     if (is_new) {
         buf_printf(&b, "version %" PRIu32 "\n", id->version);
     }
@@ -193,67 +196,40 @@ struct status *identity_save(const char *data_dir, const struct identity *id)
                    p->raft_port);
     }
     buf_printf(&b, "end %" PRIx64 "\n", XXH3_64bits(b.data, b.len));
-    (void)space_make_free(b.len); /* If it fails, so does the write. */
-    fd = open(temp, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-    if (fd < 0) {
-        st = io_error("cannot write", temp);
-        goto out;
-    }
-    if (write(fd, b.data, b.len) != (ssize_t)b.len || (disk_sync_is_on() && fsync(fd) != 0)) {
-        st = io_error("cannot write", temp);
-        goto out;
-    }
-    if (rename(temp, path) != 0) {
-        st = io_error("cannot replace", path);
-        goto out;
-    }
-    dir = open(data_dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (dir < 0 || (disk_sync_is_on() && fsync(dir) != 0)) {
-        st = io_error("cannot sync directory", data_dir);
-    }
-out:
-    if (fd >= 0) {
-        close(fd);
-    }
-    if (dir >= 0) {
-        close(dir);
-    }
-    buf_deinit(&b);
-    mem_free(path);
-    mem_free(temp);
-    return st;
+    return small_file_write(&file, buf_slice(&b));
+}
+
+bool identity_exists(const char *data_dir)
+{
+    SCOPED_ARENA(a);
+    return access(arena_printf(a, "%s/identity", data_dir), F_OK) == 0 ||
+           access(arena_printf(a, "%s/" MIRROR_FOLDER "/identity" MIRROR_SUFFIX, data_dir), F_OK) ==
+               0;
 }
 
 struct status *identity_load(const char *data_dir, uint64_t nonce, struct identity *out)
 {
+    SCOPED_ARENA(a);
+    SCOPED_BUF(text);
+    bool exists = false;
     TRY(make_dirs(data_dir));
-    char *path = mem_printf("%s/identity", data_dir);
-    struct status *st = NULL;
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
-    if (fd < 0 && errno == ENOENT) {
+    TRY(small_file_open(&file, data_dir, &text, &exists));
+    last_generation = max_u64(generation_of(buf_slice(&text)), 1);
+    if (!exists) {
+        /* The identity is durable before a store is made. */
+        if (access(arena_printf(a, "%s/raft/CURRENT", data_dir), F_OK) == 0) {
+            return damaged(data_dir, "missing");
+        }
         memset(out, 0, sizeof(*out));
         out->nonce = nonce | 1; /* never 0 */
-        st = identity_save(data_dir, out);
-        mem_free(path);
-        return st;
+        return identity_save(data_dir, out);
     }
-    if (fd < 0) {
-        st = io_error("cannot open", path);
-        mem_free(path);
-        return st;
-    }
-    char text[32768];
-    ssize_t n = read(fd, text, sizeof(text) - 1);
-    close(fd);
-    if (n < 0) {
-        st = io_error("cannot read", path);
-    } else {
-        text[n] = '\0';
-        st = parse(data_dir, text, out);
-    }
-    mem_free(path);
-    if (st == NULL && access(data_dir, W_OK) != 0) {
-        st = io_error("cannot write to", data_dir);
-    }
-    return st;
+    buf_put_u8(&text, 0);
+    TRY(parse(data_dir, (char *)text.data, out));
+    return access(data_dir, W_OK) == 0 ? NULL : small_file_error("cannot write to", data_dir);
+}
+
+struct status *identity_scrub(bool begins_mirror)
+{
+    return small_file_scrub(&file, begins_mirror);
 }

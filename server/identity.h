@@ -1,7 +1,6 @@
 /*
  * The identity of a data directory: which cluster and node it belongs to. One small text file,
- * written by replacement (temporary file, fsync, rename, directory fsync), so that it is always
- * whole.
+ * written by replacement so that it is always whole, and mirrored (base/disk/small_file.h).
  */
 #ifndef SERVER_IDENTITY_H
 #define SERVER_IDENTITY_H
@@ -35,9 +34,13 @@ struct identity {
 
 /* Makes the directory when it is not there and checks that it can be written. Reads its identity,
  * or draws a new one (nonce) and writes it. INVALID for a newer format, or a cluster version that
- * this binary does not know; CORRUPT for a damaged file. */
+ * this binary does not know; CORRUPT for a damaged file, or a missing one beside stores. */
 struct status *identity_load(const char *data_dir, uint64_t nonce,
                              struct identity *out) STATUS_MUST_CHECK;
 struct status *identity_save(const char *data_dir, const struct identity *id) STATUS_MUST_CHECK;
+/* Whether the directory has the file or its copy. */
+bool identity_exists(const char *data_dir);
+/* small_file_scrub() for the identity that was loaded. */
+struct status *identity_scrub(bool begins_mirror) STATUS_MUST_CHECK;
 
 #endif

@@ -5,11 +5,12 @@
  *
  * A fiber of its own, woken by the watch; the file is written on a worker, since a disk may take
  * its time. A write that fails is tried again: until it succeeds the metadata group alone refuses
- * the old binary.
+ * the old binary. Mirrors begin after that write, because an older binary would outdate them.
  */
 #include "formation.h"
 #include "node.h"
 #include "node_encryption.h"
+#include "node_stores.h"
 
 #include "base/log.h"
 #include "base/mem.h"
@@ -24,9 +25,11 @@ struct identity_keeper {
     struct cond wake;
     struct gate gone;
     struct metric *metric;
+    bool owes_mirrors; /* Beginning them has failed. */
 };
 
 struct saving {
+    struct node *node;
     const char *data_dir;
     struct identity identity;
     struct status *st;
@@ -36,6 +39,13 @@ static void save_run(void *arg)
 {
     struct saving *s = arg;
     s->st = identity_save(s->data_dir, &s->identity);
+}
+
+static void mirror_run(void *arg)
+{
+    struct saving *s = arg;
+    s->st = status_wrap(node_stores_begin_mirrors(s->node, &s->identity),
+                        "could not begin the mirrors");
 }
 
 static bool note_node(void *ctx, struct slice key, struct slice value, uint64_t mod_revision)
@@ -85,7 +95,9 @@ static struct status *keep(struct fiber *f, struct identity_keeper *k, struct sa
              s->identity.version, s->data_dir);
     }
     n->identity = s->identity;
-    return NULL;
+    fiber_run_on(f, k->worker, mirror_run, s);
+    k->owes_mirrors = s->st != NULL;
+    return s->st;
 }
 
 static void keeper_run(struct fiber *f, void *arg)
@@ -93,9 +105,9 @@ static void keeper_run(struct fiber *f, void *arg)
     struct identity_keeper *k = arg;
     struct status *st = NULL;
     while (st == NULL) {
-        struct saving s = {.data_dir = k->node->config->data_dir};
+        struct saving s = {.node = k->node, .data_dir = k->node->config->data_dir};
         metric_set(k->metric, meta_version(k->node->meta)->now);
-        if (!has_news(k->node, &s.identity)) {
+        if (!has_news(k->node, &s.identity) && !k->owes_mirrors) {
             st = cond_wait(f, &k->wake);
             continue;
         }

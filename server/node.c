@@ -23,19 +23,20 @@
 #include "base/audit.h"
 #include "base/check.h"
 #include "base/cores.h"
-#include "base/disk_sync.h"
 #include "base/disk/budget.h"
+#include "base/disk/encryption.h"
 #include "base/disk/space.h"
 #include "base/disk/watch.h"
-#include "base/disk/encryption.h"
+#include "base/disk_sync.h"
 #include "base/log.h"
 #include "base/loop_uv.h"
 #include "base/mem.h"
 #include "base/release.h"
-#include "base/turn.h"
-#include "base/store_hot.h"
+#include "base/scoped.h"
 #include "base/store/range.h"
 #include "base/store/sizes.h"
+#include "base/store_hot.h"
+#include "base/turn.h"
 #include "base/zone.h"
 #include "metadata/eager_relays.h"
 #include "metadata/lead.h"
@@ -299,8 +300,11 @@ static struct status *named(const char *key, struct status *st)
 struct status *node_open_stores(struct node *n)
 {
     const struct config *c = n->config;
-    node_space_open(n);
+    SCOPED_ARENA(a);
     TRY(encryption_open(c->data_dir, c->key_file));
+    /* Opening a store rewrites it, so all must have passed before any file changes, even the ballast. */
+    TRY(node_stores_inspect(n));
+    node_space_open(n);
     char *log_path = mem_printf("%s/raft", c->data_dir);
     char *state_path = mem_printf("%s/state", c->data_dir);
     struct store_options log_options = {
@@ -317,10 +321,11 @@ struct status *node_open_stores(struct node *n)
                                           .bloom = true,
                                           .replayed = true,
                                           .must_exist = n->identity.is_member};
-    /* Opening a store rewrites it, so all must have passed before the first one is opened. */
-    struct status *st = node_stores_inspect(n, &state_options);
-    if (st == NULL) {
-        st = store_leveldb_open(log_path, &log_options, &n->log);
+    node_stores_allow_repairs(n, a, "raft", &log_options);
+    node_stores_allow_repairs(n, a, "state", &state_options);
+    struct status *st = store_leveldb_open(log_path, &log_options, &n->log);
+    if (st == NULL) { /* The log store's lock keeps other processes out. */
+        st = node_scrub_small_files(n);
     }
     if (st == NULL) {
         st = store_leveldb_open(state_path, &state_options, &n->state);

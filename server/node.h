@@ -43,6 +43,9 @@ struct node {
         _Atomic size_t total_bytes, memory_bytes;
         _Atomic uint64_t data_bytes[LOOPS_MAX], used_bytes[LOOPS_MAX], index_bytes[LOOPS_MAX];
     } cache;
+    struct { /* node_stores.c: what the identity has said, for any thread */
+        _Atomic bool are_allowed, has_peers;
+    } repairs;
     struct node_routers routers;
     struct router *router;
     struct pgwire *pgwire;

@@ -1,11 +1,14 @@
 /* See node_stores.h. */
 #include "node_stores.h"
 
+#include "base/disk/encryption.h"
+#include "base/disk_sync.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/order.h"
 #include "base/scoped.h"
 #include "base/store/inspect.h"
+#include "base/store/mirror.h"
 #include "base/store/range.h"
 #include "base/store/sizes.h"
 #include "base/store_hot.h"
@@ -28,9 +31,25 @@
 
 /* ---- directories ---- */
 
+static const char *store_name(struct arena *a, unsigned index)
+{
+    return index == 0 ? "state" : arena_printf(a, "state.%u", index);
+}
+
 static const char *store_path(const struct node *n, struct arena *a, unsigned index)
 {
-    return arena_printf(a, "%s/state.%u", n->config->data_dir, index);
+    return arena_printf(a, "%s/%s", n->config->data_dir, store_name(a, index));
+}
+
+static const char *mirror_path(const struct node *n, struct arena *a, const char *name)
+{
+    return arena_printf(a, "%s/" MIRROR_FOLDER "/%s", n->config->data_dir, name);
+}
+
+/* A server that syncs nothing is thrown away with its data. */
+static bool has_mirrors(const struct node *n)
+{
+    return n->repairs.are_allowed && disk_sync_is_on();
 }
 
 static struct status *file_error(const char *what, const char *path)
@@ -48,10 +67,12 @@ static struct status *sync_directory(const char *path)
     return st;
 }
 
+/* A store of which only the mirror is left has been lost, and not removed. */
 static bool has_store(void *ctx, unsigned index)
 {
     SCOPED_ARENA(a);
-    return access(store_path(ctx, a, index), F_OK) == 0;
+    return access(store_path(ctx, a, index), F_OK) == 0 ||
+           access(mirror_path(ctx, a, store_name(a, index)), F_OK) == 0;
 }
 
 /* A LevelDB directory has only plain files. One that is absent is fine. */
@@ -72,31 +93,85 @@ static struct status *remove_directory(const char *path)
 }
 
 /* It is renamed first, since a start would refuse a store of which some files are missing. */
+static struct status *remove_whole(const char *parent, const char *name)
+{
+    SCOPED_ARENA(a);
+    const char *path = arena_printf(a, "%s/%s", parent, name);
+    const char *unused = arena_printf(a, "%s/state.unused", parent);
+    TRY(remove_directory(unused));
+    if (rename(path, unused) != 0) {
+        return errno == ENOENT ? NULL : file_error("rename", path);
+    }
+    TRY(sync_directory(parent));
+    return remove_directory(unused);
+}
+
+/* A start rebuilds a missing mirror, so that goes first. */
 static struct status *remove_store(void *ctx, unsigned index)
 {
     const struct node *n = ctx;
     SCOPED_ARENA(a);
-    const char *path = store_path(n, a, index);
-    const char *unused = arena_printf(a, "%s/state.unused", n->config->data_dir);
-    TRY(remove_directory(unused));
-    if (rename(path, unused) != 0) {
-        return file_error("rename", path);
-    }
-    TRY(sync_directory(n->config->data_dir));
-    return remove_directory(unused);
+    TRY(remove_whole(arena_printf(a, "%s/" MIRROR_FOLDER, n->config->data_dir),
+                     store_name(a, index)));
+    return remove_whole(n->config->data_dir, store_name(a, index));
 }
 
-struct status *node_stores_inspect(struct node *n, const struct store_options *first)
+/* ---- damage ---- */
+
+void node_stores_allow_repairs(const struct node *n, struct arena *a, const char *name,
+                               struct store_options *o)
+{
+    o->mirror = has_mirrors(n) ? mirror_path(n, a, name) : NULL;
+    o->makes_holes = n->repairs.are_allowed && o->replayed;
+    o->has_peers = o->makes_holes && n->repairs.has_peers;
+}
+
+static void note_identity(struct node *n, const struct identity *id)
+{
+    n->repairs.has_peers = id->peer_count > 0;
+    n->repairs.are_allowed = id->version >= version_of(FEATURE_REPAIRS);
+}
+
+static struct status *inspect(const struct node *n, const char *name, struct store_options o)
 {
     SCOPED_ARENA(a);
-    TRY(store_inspect(arena_printf(a, "%s/state", n->config->data_dir), first));
-    for (unsigned i = 1; i < LOOPS_MAX; i++) {
-        if (has_store(n, i)) {
-            TRY(store_inspect(store_path(n, a, i), &(struct store_options){.replayed = true}));
+    node_stores_allow_repairs(n, a, name, &o);
+    return store_inspect(arena_printf(a, "%s/%s", n->config->data_dir, name), &o);
+}
+
+struct status *node_stores_inspect(struct node *n)
+{
+    SCOPED_ARENA(a);
+    bool is_member = n->identity.is_member;
+    note_identity(n, &n->identity);
+    TRY(inspect(n, "raft", (struct store_options){.synced = true, .must_exist = is_member}));
+    for (unsigned i = 0; i < LOOPS_MAX; i++) {
+        if (i == 0 || has_store(n, i)) {
+            TRY(inspect(
+                n, store_name(a, i),
+                (struct store_options){.replayed = true, .must_exist = i == 0 && is_member}));
         }
     }
     return NULL;
 }
+
+struct status *node_scrub_small_files(struct node *n)
+{
+    TRY(identity_scrub(has_mirrors(n)));
+    return encryption_scrub_keys(has_mirrors(n));
+}
+
+struct status *node_stores_begin_mirrors(struct node *n, const struct identity *saved)
+{
+    note_identity(n, saved);
+    if (!has_mirrors(n)) {
+        return NULL;
+    }
+    TRY(node_scrub_small_files(n));
+    return stores_begin_mirrors(n->config->data_dir);
+}
+
+/* ---- opening ---- */
 
 static struct status *open_store(void *ctx, unsigned index, bool must_exist, struct store **out)
 {
@@ -111,10 +186,14 @@ static struct status *open_store(void *ctx, unsigned index, bool must_exist, str
                               .bloom = true,
                               .replayed = true,
                               .must_exist = must_exist};
+    node_stores_allow_repairs(n, a, store_name(a, index), &o);
     struct store *store = NULL;
     TRY(store_leveldb_open(store_path(n, a, index), &o, &store));
     /* The log is about to rely on this directory, so its name must survive a power cut. */
     struct status *st = must_exist ? NULL : sync_directory(c->data_dir);
+    if (st == NULL && o.mirror == NULL && has_mirrors(n)) { /* They have begun meanwhile. */
+        st = store_begin_mirror(store, c->data_dir);
+    }
     if (st != NULL) {
         store_close(store);
         return st;

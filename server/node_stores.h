@@ -1,22 +1,34 @@
 /*
- * The further state stores of a server, `state.1/` and so on in its data directory, and the share of
- * the node's cache that each store gets.
+ * The further state stores of a server, `state.1/` and so on in its data directory, the share of
+ * the node's cache that each store gets, and the mirrors of all its files (base/store/mirror.h).
  */
 #ifndef SERVER_NODE_STORES_H
 #define SERVER_NODE_STORES_H
 
 #include "node_shards.h"
 
+struct arena;
 struct config;
+struct identity;
 struct node;
+struct store_options;
 
 struct node_shards_platform node_stores_platform(struct node *n);
 /* On loop 0, now and then: divides the cache among the stores by the size of their data. */
 void node_stores_share_cache(struct node *n);
 /* The size of one memtable of each state store. */
 uint64_t node_stores_memtable_bytes(const struct config *c);
-/* Inspects all state stores (base/store/inspect.h). `first` has the options of that of loop 0. */
-struct status *node_stores_inspect(struct node *n,
-                                   const struct store_options *first) STATUS_MUST_CHECK;
+
+/* The first step of a start. Inspects all stores (base/store/inspect.h), and changes no file. */
+struct status *node_stores_inspect(struct node *n) STATUS_MUST_CHECK;
+/* Completes the options of the store in that folder with the repairs that the cluster version allows. */
+void node_stores_allow_repairs(const struct node *n, struct arena *a, const char *name,
+                               struct store_options *o);
+/* After the identity is saved: begins the mirrors if its cluster version has them. It blocks, and may be
+ * called again. */
+struct status *node_stores_begin_mirrors(struct node *n,
+                                         const struct identity *saved) STATUS_MUST_CHECK;
+/* Checks and repairs `identity`, `keys` and their copies. It blocks, and is for any thread. */
+struct status *node_scrub_small_files(struct node *n) STATUS_MUST_CHECK;
 
 #endif

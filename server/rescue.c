@@ -3,13 +3,11 @@
 
 #include "base/audit.h"
 #include "base/log.h"
-#include "base/scoped.h"
 #include "witness.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <time.h>
-#include <unistd.h>
 
 static void print_copy(const struct node *n, const struct rescue_copy *copy)
 {
@@ -60,9 +58,8 @@ static struct status *rescue(struct fiber *f, struct node *n, bool only_show)
 
 struct status *node_rescue_metadata(struct fiber *f, struct node *n, bool only_show)
 {
-    SCOPED_ARENA(a);
     const char *dir = n->config->data_dir;
-    if (access(arena_printf(a, "%s/identity", dir), F_OK) == 0) {
+    if (identity_exists(dir)) {
         TRY(identity_load(dir, 0, &n->identity));
     }
     if (!n->identity.is_member) {

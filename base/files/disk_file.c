@@ -41,7 +41,7 @@ struct disk_file {
     ino_t inode;
     int fd;
     uint64_t size;
-    bool is_writer;
+    bool is_writer, is_direct;
     unsigned flags;
     int error;               /* of a writer */
     bool has_content;        /* a writer sets it and chooses its key under the list's mutex */
@@ -57,6 +57,18 @@ static struct {
     pthread_mutex_t mutex;
     struct list all;
 } open_files = {PTHREAD_MUTEX_INITIALIZER, {&open_files.all, &open_files.all}};
+
+bool disk_file_is_damage(int error)
+{
+    return error == ENOENT || error == EBADMSG || error == EIO || error == EUCLEAN ||
+           error == ENODATA;
+}
+
+static int read_stored(const struct disk_file *f, uint64_t offset, size_t len, uint8_t *out)
+{
+    return f->is_direct ? disk_read_direct(f->fd, offset, len, out)
+                        : disk_read(f->fd, offset, len, out);
+}
 
 /* ---- opening and closing ---- */
 
@@ -79,7 +91,7 @@ static int read_header(struct disk_file *f, const char *path)
         (keyring_newest() == 0 && suffix != NULL && strcmp(suffix, ".ldb") == 0)) {
         return 0;
     }
-    int error = disk_read(f->fd, 0, HEAD, head);
+    int error = read_stored(f, 0, HEAD, head);
     if (error != 0 || !looks_like_header(head)) {
         return error;
     }
@@ -116,13 +128,14 @@ static int adopt(int fd, bool is_writer, struct disk_file **out)
     return 0;
 }
 
-static int open_reader(const char *path, struct disk_file **out)
+static int open_reader(const char *path, bool is_direct, struct disk_file **out)
 {
     struct disk_file *f = NULL;
     int error = adopt(open(path, O_RDONLY | O_CLOEXEC), false, &f);
     if (f == NULL) {
         return error;
     }
+    f->is_direct = is_direct;
     error = read_header(f, path);
     if (error != 0) {
         (void)disk_file_close(f);
@@ -135,7 +148,15 @@ static int open_reader(const char *path, struct disk_file **out)
 int disk_file_open(const char *path, struct disk_file **out)
 {
     pthread_rwlock_rdlock(&names);
-    int error = open_reader(path, out);
+    int error = open_reader(path, false, out);
+    pthread_rwlock_unlock(&names);
+    return error;
+}
+
+int disk_file_open_direct(const char *path, struct disk_file **out)
+{
+    pthread_rwlock_rdlock(&names);
+    int error = open_reader(path, true, out);
     pthread_rwlock_unlock(&names);
     return error;
 }
@@ -218,7 +239,7 @@ uint64_t disk_file_start(const struct disk_file *f)
 int disk_file_read(struct disk_file *f, uint64_t offset, size_t len, uint8_t *out)
 {
     pthread_rwlock_rdlock(&f->lock);
-    int error = disk_read(f->fd, disk_file_start(f) + offset, len, out);
+    int error = read_stored(f, disk_file_start(f) + offset, len, out);
     if (error == 0 && f->key_id != 0) {
         cipher_stream(&f->key, 0, offset, slice_make(out, len), out);
     }

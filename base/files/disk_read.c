@@ -2,6 +2,7 @@
 #include "disk_read.h"
 
 #include "base/loop/system_clock.h"
+#include "base/mem.h"
 #include "base/metrics.h"
 #include "base/store/warm.h"
 #include "loop/loop_internal.h"
@@ -10,6 +11,7 @@
 #include <fcntl.h>
 #include <stdatomic.h>
 #include <stdio.h>
+#include <string.h>
 #include <sys/resource.h>
 #include <sys/uio.h>
 #include <time.h>
@@ -131,4 +133,33 @@ int disk_read(int fd, uint64_t offset, size_t len, uint8_t *out)
         note_disk_read();
     }
     return 0;
+}
+
+/* Such a read says nothing about the cache, so it does not count for disk_is_read(). */
+int disk_read_direct(int fd, uint64_t offset, size_t len, uint8_t *out)
+{
+    enum { PAGE = 4096 };
+    if (fcntl(fd, F_SETFL, O_DIRECT) != 0 && errno != EINVAL) {
+        return errno;
+    }
+    size_t before = offset % PAGE, pages_len = (before + len + PAGE - 1) / PAGE * PAGE, at = 0;
+    uint8_t *memory = mem_alloc(pages_len + PAGE);
+    uint8_t *pages = memory + PAGE - (uintptr_t)memory % PAGE;
+    int error = 0;
+    for (bool is_direct = true; error == 0 && len > 0 && at < before + len;) {
+        ssize_t n = pread(fd, pages + at, pages_len - at, (off_t)(offset - before + at));
+        if (n < 0 && errno == EINVAL &&
+            is_direct) { /* Its blocks are larger, or the file has ended. */
+            is_direct = false;
+            error = fcntl(fd, F_SETFL, 0) == 0 ? 0 : errno;
+        } else if (n == 0 || (n < 0 && errno != EINTR)) {
+            error = n == 0 ? EBADMSG : errno;
+        }
+        at += n > 0 ? (size_t)n : 0;
+    }
+    if (error == 0) {
+        memcpy(out, pages + before, len);
+    }
+    mem_free(memory);
+    return error;
 }

@@ -30,6 +30,8 @@ extern __thread struct disk_reader disk_reader;
 void disk_read_add_metrics(void);
 /* Returns 0 or an errno. Less than `len` bytes is EBADMSG. */
 int disk_read(int fd, uint64_t offset, size_t len, uint8_t *out);
+/* The same past the page cache, where the file system allows that. The descriptor is changed for good. */
+int disk_read_direct(int fd, uint64_t offset, size_t len, uint8_t *out);
 /* Returns true, and notes a refusal, if this thread must not do what may wait for the disk. */
 bool disk_read_refuses(void);
 /* Whether any thread of the process has read from the disk in the last ten seconds. */

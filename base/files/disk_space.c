@@ -113,11 +113,13 @@ static struct balance draw_balance(void)
     {
         const struct space_store *s = LIST_ITEM(it, struct space_store, link);
         uint64_t largest = max_u64(s->largest_table_bytes, s->unflushed_bytes);
-        b.step = max_u64(b.step, largest + min_u64(2 * s->new_table_bytes, s->table_bytes));
+        uint64_t copies = s->is_doubled ? 2 : 1;
+        b.step =
+            max_u64(b.step, copies * (largest + min_u64(2 * s->new_table_bytes, s->table_bytes)));
         memtables += s->memtable_bytes;
         new_table = max_u64(new_table, s->new_table_bytes);
-        tables += s->table_bytes;
-        b.unflushed += s->unflushed_bytes;
+        tables += copies * s->table_bytes;
+        b.unflushed += copies * s->unflushed_bytes;
         removed += s->removed_bytes;
     }
     b.slack = memtables != 0 ? min_u64(SLACK_BYTES, memtables / 2) : SLACK_BYTES;

@@ -11,6 +11,7 @@ struct space_store {
     uint64_t memtable_bytes;
     _Atomic uint64_t unflushed_bytes, table_bytes, largest_table_bytes;
     _Atomic uint64_t new_table_bytes; /* the size that compactions give a file */
+    _Atomic bool is_doubled;          /* by a mirror, beyond these figures */
     _Atomic uint64_t removed_bytes;   /* of files that are being freed */
 };
 

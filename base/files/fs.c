@@ -52,6 +52,18 @@ bool fs_sync_dir(const char *path)
     return error == 0;
 }
 
+bool fs_make_durable_dir(const char *path)
+{
+    if (mkdir(path, 0750) != 0 && errno != EEXIST) {
+        return false;
+    }
+    char *above = mem_printf("%s/..", path);
+    int error = fs_sync_dir(above) ? 0 : errno;
+    mem_free(above);
+    errno = error;
+    return error == 0;
+}
+
 bool fs_write_all(int fd, const uint8_t *data, size_t len)
 {
     while (len) {

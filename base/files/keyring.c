@@ -12,30 +12,38 @@
 #include "base/buggify.h"
 #include "base/check.h"
 #include "base/disk/encryption.h"
-#include "base/disk/space.h"
+#include "base/disk/small_file.h"
 #include "base/mem.h"
 #include "base/scoped.h"
 #include "fs.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <inttypes.h>
 #include <pthread.h>
 #include <stdatomic.h>
-#include <stdio.h>
-#include <unistd.h>
 #include <xxhash.h>
 
 #define MAGIC "SHERDKEY"
 enum { FORMAT = 1, AT_FORMAT = 8, AT_KEY = 12, AT_SALT = 20, HEAD = AT_SALT + CIPHER_SALT_BYTES };
 enum { ENTRY = 8 + SECRET_KEY_BYTES, CHECKSUM = 8, TAIL = CIPHER_TAG_BYTES + CHECKSUM };
 
+/* Data keys are only added, so a longer file is a later one. */
+static uint64_t generation_of(struct slice file)
+{
+    bool is_valid =
+        file.len >= HEAD + ENTRY + TAIL &&
+        get_u64(file.data + file.len - CHECKSUM) == XXH3_64bits(file.data, file.len - CHECKSUM);
+    return is_valid ? file.len : 0;
+}
+
 static struct {
     char *dir, *key_file;
+    struct small_file file;
     _Atomic uint64_t operator_id, newest_id;
     pthread_mutex_t mutex; /* guards the entries against the one thread that changes them */
     struct buf entries;    /* as in the file */
-} ring = {.mutex = PTHREAD_MUTEX_INITIALIZER};
+} ring = {.file = {.name = "keys", .generation_of = generation_of},
+          .mutex = PTHREAD_MUTEX_INITIALIZER};
 
 static struct status *file_error(const char *what, const char *path)
 {
@@ -71,20 +79,6 @@ static void add_entries(struct slice entries, uint64_t operator_id)
 
 /* ---- reading ---- */
 
-static struct status *read_all(int fd, const char *path, struct buf *out)
-{
-    enum { STEP = 4096 };
-    for (ssize_t n = 1; n != 0;) {
-        buf_reserve(out, STEP);
-        n = read(fd, out->data + out->len, STEP);
-        if (n < 0 && errno != EINTR) {
-            return file_error("read", path);
-        }
-        out->len += n > 0 ? (size_t)n : 0;
-    }
-    return NULL;
-}
-
 static struct status *damaged(const char *path)
 {
     return status_hint(status_new(CORRUPT, "\"%s\" is damaged", path),
@@ -110,8 +104,7 @@ static struct status *no_such_key(uint64_t id, const struct secret_keys *keys)
 
 static struct status *unseal(const char *path, struct buf *file, const struct secret_keys *keys)
 {
-    if (file->len < HEAD + ENTRY + TAIL || get_u64(file->data + file->len - CHECKSUM) !=
-                                               XXH3_64bits(file->data, file->len - CHECKSUM)) {
+    if (generation_of(buf_slice(file)) == 0) {
         return damaged(path);
     }
     if (get_u32(file->data + AT_FORMAT) != FORMAT) {
@@ -147,13 +140,11 @@ struct status *keyring_open(const char *data_dir, const char *key_file)
         TRY(read_key_file(&keys));
     }
     const char *path = arena_printf(a, "%s/keys", data_dir);
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
-    if (fd < 0) {
-        return errno == ENOENT ? NULL : file_error("read", path);
+    bool exists = false;
+    TRY(small_file_open(&ring.file, data_dir, &file, &exists));
+    if (!exists) {
+        return NULL;
     }
-    struct status *st = read_all(fd, path, &file);
-    close(fd);
-    TRY(st);
     TRY(unseal(path, &file, &keys));
     /* Crash rule 1: the last process may have ended between the rename and the sync. */
     return bug_on(BUG_KEYS_NO_SYNC_AT_START) || fs_sync_dir(data_dir)
@@ -164,6 +155,7 @@ struct status *keyring_open(const char *data_dir, const char *key_file)
 void keyring_close(void)
 {
     forget(&ring.entries);
+    small_file_close(&ring.file);
     mem_free(ring.dir);
     mem_free(ring.key_file);
     ring.dir = ring.key_file = NULL;
@@ -190,26 +182,6 @@ static void seal(const struct secret_key *key, struct slice new_entry, struct bu
     buf_put_u64(out, XXH3_64bits(out->data, out->len));
 }
 
-static struct status *replace_file(struct slice content)
-{
-    SCOPED_ARENA(a);
-    const char *path = arena_printf(a, "%s/keys", ring.dir);
-    const char *temporary = arena_printf(a, "%s.new", path);
-    (void)space_make_free(content.len); /* If it fails, so does the write. */
-    int fd = open(temporary, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-    bool is_written = fd >= 0 && fs_write_all(fd, content.data, content.len) &&
-                      (bug_on(BUG_KEYS_NO_SYNC) || fs_sync(fd));
-    struct status *st = is_written ? NULL : file_error("write", temporary);
-    if (fd >= 0) {
-        close(fd);
-    }
-    TRY(st);
-    if (rename(temporary, path) != 0) {
-        return file_error("replace", path);
-    }
-    return fs_sync_dir(ring.dir) ? NULL : file_error("sync", ring.dir);
-}
-
 struct status *keyring_rotate(void)
 {
     struct secret_keys keys SCOPED(forget_keys) = {0};
@@ -222,9 +194,14 @@ struct status *keyring_rotate(void)
     cipher_random(buf_extend(&entry, ENTRY), ENTRY);
     entry.data[0] |= 1; /* The id 0 means none. */
     seal(&keys.v[0], buf_slice(&entry), &file);
-    TRY(replace_file(buf_slice(&file)));
+    TRY(small_file_write(&ring.file, buf_slice(&file)));
     add_entries(buf_slice(&entry), keys.v[0].id);
     return NULL;
+}
+
+struct status *encryption_scrub_keys(bool begins_mirror)
+{
+    return small_file_scrub(&ring.file, begins_mirror);
 }
 
 /* ---- using ---- */

@@ -8,18 +8,21 @@
 #include "ldb_env.h"
 
 #include "base/check.h"
+#include "base/disk/file.h"
 #include "base/disk_sync.h"
 #include "base/list.h"
 #include "base/mem.h"
 #include "base/metrics.h"
+#include "base/scoped.h"
 #include "base/store/pressure.h"
-#include "base/disk/file.h"
+#include "files/disk_read.h"
 #include "files/disk_space.h"
 #include "files/fs.h"
 #include "ldb.h"
 #include "ldb_batch.h"
 #include "ldb_shape.h"
 #include "store_map.h"
+#include "store_mirror.h"
 #include "store_table.h"
 
 #include <errno.h>
@@ -83,6 +86,7 @@ struct ldb_env {
     struct store_tables *tables;
     struct store_map *map;
     struct ldb_shape *shape;
+    struct store_mirror *mirror;
     pthread_t background, remover;
     atomic_bool has_log_ended; /* it stays a prefix of its records, as after a crash */
     _Atomic uint64_t syncs_left_out;
@@ -118,6 +122,9 @@ struct ldb_file {
     struct ldb_env *env;
     enum file_kind kind;
     bool is_flush, is_compaction;
+    bool is_copy, is_synced;
+    uint64_t table;               /* the number of a table that the mirror is to know, or 0 */
+    struct store_mirror_log *log; /* of a log or a manifest */
     struct disk_file *file;
     struct buf unwritten;
     uint64_t written, sent_bytes; /* to the kernel; to the disk */
@@ -131,11 +138,17 @@ static uint64_t now_us(void)
     return (uint64_t)t.tv_sec * 1000000 + (uint64_t)t.tv_nsec / 1000;
 }
 
+static uint64_t copies(const struct ldb_env *e)
+{
+    return store_mirror_doubles(e->mirror) ? 2 : 1;
+}
+
 /* ---- under the mutex ---- */
 
 static void count_unflushed(struct ldb_env *e)
 {
     ldb_shape_space(e->shape)->unflushed_bytes = e->memtable_bytes + e->full_bytes;
+    ldb_shape_space(e->shape)->is_doubled = store_mirror_doubles(e->mirror);
 }
 
 static void wait_until(struct ldb_env *e, uint64_t us)
@@ -285,12 +298,14 @@ void ldb_env_schedule(struct ldb_env *e, void (*fn)(void *arg), void *arg)
 
 bool ldb_env_claim(uint64_t bytes)
 {
+    bytes *= background.env != NULL ? copies(background.env) : 1;
     return space_make_claim(&background.claim, SPACE_FREEING, bytes << background.doubt);
 }
 
 uint64_t ldb_env_claimable(void)
 {
-    return space_available(SPACE_FREEING) >> background.doubt;
+    uint64_t bytes = space_available(SPACE_FREEING) >> background.doubt;
+    return background.env != NULL ? bytes / copies(background.env) : bytes;
 }
 
 bool ldb_env_may_flush_runs(void)
@@ -383,6 +398,7 @@ struct ldb_env *ldb_env_create(const char *dir, const struct ldb_env_options *o)
     e->tables = store_tables_create();
     e->map = store_map_create();
     e->shape = ldb_shape_create(dir, o->write_buffer_bytes, o->open_files);
+    e->mirror = store_mirror_create(dir, o->mirror, o->is_synced);
     list_head_init(&e->work);
     (void)work_due(); /* It is reported from the start. */
     pthread_mutex_init(&e->switching, NULL);
@@ -428,6 +444,7 @@ void ldb_env_close(struct ldb_env *e, struct ldb *db)
     pthread_mutex_unlock(&e->mutex);
     pthread_join(e->background, NULL);
     pthread_join(e->remover, NULL);
+    store_mirror_destroy(e->mirror);
     store_map_destroy(e->map);
     ldb_shape_destroy(e->shape);
     store_tables_destroy(e->tables);
@@ -448,6 +465,11 @@ struct store_map *ldb_env_map(struct ldb_env *e)
 struct ldb_shape *ldb_env_shape(struct ldb_env *e)
 {
     return e->shape;
+}
+
+struct store_mirror *ldb_env_mirror(struct ldb_env *e)
+{
+    return e->mirror;
 }
 
 /* ---- writing to the database ---- */
@@ -518,7 +540,7 @@ char *ldb_env_write(struct ldb_env *e, struct ldb *db, const struct ldb_changes 
     }
     e->intake.commits += bytes <= COMMIT_BYTES;
     pthread_mutex_unlock(&e->mutex);
-    space_count_intake(bytes);
+    space_count_intake(copies(e) * bytes);
     return error == NULL && sync && e->syncs_left_out != left_out ? ldb_env_make_table(e, db)
                                                                   : error;
 }
@@ -626,9 +648,28 @@ void ldb_env_await_idle(struct ldb_env *e)
 
 /* ---- files ---- */
 
+/* The number of a table of a synced store, or else 0. A staged table lies in a folder of its own. */
+static uint64_t number_for_mirror(const struct ldb_env *e, const char *path)
+{
+    uint64_t number = 0;
+    const char *name = strrchr(path, '/');
+    return e->options.is_synced && name == path + strlen(e->dir) &&
+                   store_file_kind(name + 1, STORE_ORIGINAL, &number) == STORE_FILE_TABLE
+               ? number
+               : 0;
+}
+
 int ldb_env_open_table(struct ldb_env *e, const char *path, struct store_table *out)
 {
-    return store_table_open(e->tables, path, out);
+    uint64_t number = store_mirror_doubles(e->mirror) ? number_for_mirror(e, path) : 0;
+    if (number != 0 && !disk_read_refuses()) {
+        store_mirror_check_table(e->mirror, number);
+    }
+    int error = store_table_open(e->tables, path, out);
+    if (error == 0 && (out->number = number_for_mirror(e, path)) != 0) {
+        out->mirror = e->mirror;
+    }
+    return error;
 }
 
 /* False: too many wait already, or the next step of a compaction needs the space. */
@@ -645,8 +686,22 @@ static bool leave_to_remover(struct ldb_env *e, struct removed file)
     return has_room;
 }
 
+static int remove_file(struct ldb_env *e, const char *path)
+{
+    int fd = open(path, O_WRONLY | O_CLOEXEC), error = unlink(path) == 0 ? 0 : errno;
+    if (fd >= 0) {
+        struct removed file = {fd, size_if_nameless(fd)};
+        ldb_shape_space(e->shape)->removed_bytes += (uint64_t)file.size;
+        if (!leave_to_remover(e, file)) {
+            shrink_in_steps(e, file);
+        }
+    }
+    return error;
+}
+
 int ldb_env_remove(struct ldb_env *e, const char *path)
 {
+    SCOPED_ARENA(a);
     if (e->rename_error != 0) {
         return e->rename_error;
     }
@@ -661,15 +716,9 @@ int ldb_env_remove(struct ldb_env *e, const char *path)
         pthread_cond_broadcast(&e->changed);
     }
     pthread_mutex_unlock(&e->mutex);
-    int fd = open(path, O_WRONLY | O_CLOEXEC), error = unlink(path) == 0 ? 0 : errno;
-    if (fd >= 0) {
-        struct removed file = {fd, size_if_nameless(fd)};
-        ldb_shape_space(e->shape)->removed_bytes += (uint64_t)file.size;
-        if (!leave_to_remover(e, file)) {
-            shrink_in_steps(e, file);
-        }
-    }
-    return error;
+    const char *copy = store_mirror_forget(e->mirror, a, strrchr(path, '/') + 1);
+    int error = copy != NULL ? remove_file(e, copy) : 0;
+    return error != 0 && error != ENOENT ? error : remove_file(e, path);
 }
 
 static void memtable_begins(struct ldb_env *e, const char *log_path)
@@ -718,8 +767,18 @@ int ldb_file_create(struct ldb_env *e, const char *path, struct ldb_file **out)
     if (error != 0) {
         return is_compaction ? of_compaction(error) : error;
     }
+    uint64_t number = 0;
+    enum store_file_kind kind = store_file_kind(name + 1, STORE_ORIGINAL, &number);
+    struct store_mirror_log *log = NULL;
+    if ((kind == STORE_FILE_LOG || kind == STORE_FILE_MANIFEST) &&
+        (error = store_mirror_log_open(e->mirror, kind, number, &log)) != 0) {
+        (void)disk_file_close(file);
+        return error;
+    }
     struct ldb_file *f = *out = MEM_NEW(struct ldb_file);
     f->env = e;
+    f->log = log;
+    f->table = number_for_mirror(e, path);
     f->file = file;
     f->is_flush = is_flush;
     f->is_compaction = is_compaction;
@@ -745,7 +804,9 @@ static int write_out(struct ldb_file *f)
         error = ENOSPC;
     }
     if (error == 0) {
-        error = disk_file_append(f->file, f->unwritten.data, f->unwritten.len);
+        error = f->log != NULL
+                    ? store_mirror_log_append(f->log, f->file, f->unwritten.data, f->unwritten.len)
+                    : disk_file_append(f->file, f->unwritten.data, f->unwritten.len);
     }
     if (f->is_flush) {
         struct ldb_env *e = f->env;
@@ -759,7 +820,7 @@ static int write_out(struct ldb_file *f)
     }
     struct metric *m =
         f->kind == FILE_LOG ? f->env->options.log_bytes : f->env->options.table_bytes;
-    if (m != NULL && f->kind != FILE_MANIFEST) {
+    if (m != NULL && f->kind != FILE_MANIFEST && !f->is_copy) {
         metric_add(m, (int64_t)f->unwritten.len);
     }
     f->written += f->unwritten.len;
@@ -814,6 +875,9 @@ int ldb_env_rename(struct ldb_env *e, const char *from, const char *to)
         return error;
     }
     error = sync_names(e);
+    if (error == 0 && strcmp(strrchr(to, '/'), "/CURRENT") == 0) {
+        error = store_mirror_switch_current(e->mirror);
+    }
     if (error != 0) {
         e->rename_error = error;
     }
@@ -823,7 +887,8 @@ int ldb_env_rename(struct ldb_env *e, const char *from, const char *to)
 bool ldb_file_is_long_manifest(const struct ldb_file *f)
 {
     uint64_t growth = space_level() == SPACE_AMPLE ? MANIFEST_GROWTH_BYTES : SHORT_MANIFEST_GROWTH_BYTES;
-    return f->written > 2 * f->first_sync_bytes + growth || disk_file_is_outdated(f->file);
+    return f->written > 2 * f->first_sync_bytes + growth || disk_file_is_outdated(f->file) ||
+           store_mirror_log_is_due(f->log);
 }
 
 int ldb_file_sync(struct ldb_file *f)
@@ -834,10 +899,54 @@ int ldb_file_sync(struct ldb_file *f)
         return 0;
     }
     int error = f->kind == FILE_MANIFEST ? sync_names(f->env) : 0; /* of the tables that it lists */
+    if (error == 0 && f->kind == FILE_MANIFEST) {
+        error = store_mirror_sync_names(f->env->mirror);
+    }
     error = error != 0 ? error : write_out(f);
     error = error != 0 || fs_sync(disk_file_fd(f->file)) ? error : errno;
+    if (error == 0 && f->log != NULL) {
+        error = store_mirror_log_synced(f->log);
+    }
+    f->is_synced = error == 0;
     if (error == 0 && f->kind == FILE_MANIFEST) {
         f->first_sync_bytes = f->first_sync_bytes != 0 ? f->first_sync_bytes : f->written;
+    }
+    return error;
+}
+
+/* The copy is written as its original was: in paced steps, and within the claim of a compaction. */
+static int copy_table(const struct ldb_file *original)
+{
+    SCOPED_ARENA(a);
+    struct ldb_env *e = original->env;
+    const char *name = store_file_name(a, STORE_FILE_TABLE, original->table);
+    struct ldb_file copy = {
+        .env = e, .kind = FILE_TABLE, .is_compaction = original->is_compaction, .is_copy = true};
+    struct disk_file *from = NULL;
+    int error = disk_file_open(arena_printf(a, "%s/%s", e->dir, name), &from);
+    if (error != 0) {
+        return error;
+    }
+    error = store_mirror_create_file(e->mirror, name,
+                                     copy.is_compaction ? 0 : DISK_FILE_IS_ESSENTIAL, &copy.file);
+    error = copy.is_compaction ? of_compaction(error) : error;
+    while (error == 0 && copy.written < original->written) {
+        uint64_t left = original->written - copy.written;
+        size_t len = left < BUFFER_BYTES ? left : BUFFER_BYTES;
+        error = disk_file_read(from, copy.written, len, buf_extend(&copy.unwritten, len));
+        error = error != 0 ? error : write_out(&copy);
+        error = error != 0 || len == left ? error : write_behind(&copy);
+    }
+    error = error != 0 ? error : ldb_file_sync(&copy);
+    if (copy.file != NULL) {
+        (void)posix_fadvise(disk_file_fd(copy.file), 0, 0, POSIX_FADV_DONTNEED);
+        int closing_error = disk_file_close(copy.file);
+        error = error != 0 ? error : closing_error;
+    }
+    (void)disk_file_close(from);
+    buf_deinit(&copy.unwritten);
+    if (error == 0) {
+        store_mirror_table_copied(e->mirror, original->table);
     }
     return error;
 }
@@ -847,10 +956,16 @@ int ldb_file_close(struct ldb_file *f)
     int error = write_out(f);
     int closing_error = disk_file_close(f->file);
     error = error != 0 ? error : closing_error;
+    closing_error = f->log != NULL ? store_mirror_log_close(f->log) : 0;
+    error = error != 0 ? error : closing_error;
+    if (error == 0 && f->is_synced && f->table != 0 &&
+        store_mirror_add_table(f->env->mirror, f->table, f->written)) {
+        error = copy_table(f);
+    }
     buf_deinit(&f->unwritten);
     if (f->kind == FILE_TABLE) {
         pthread_mutex_lock(&f->env->mutex);
-        f->env->table_bytes += f->written;
+        f->env->table_bytes += copies(f->env) * f->written;
         pthread_mutex_unlock(&f->env->mutex);
     }
     mem_free(f);

@@ -26,6 +26,7 @@ struct ldb_env_options {
     bool has_spare_descriptors;             /* LDB_ENV_DESCRIPTORS of them */
     bool is_synced;                         /* every batch is */
     bool is_replayed;                       /* Nothing durable may depend on the write-ahead log. */
+    const char *mirror;                     /* its folder, or NULL */
     struct metric *log_bytes, *table_bytes; /* written to files; may be NULL */
 };
 
@@ -33,6 +34,7 @@ struct ldb_env_options {
 struct ldb_env *ldb_env_create(const char *dir, const struct ldb_env_options *o);
 struct store_map *ldb_env_map(struct ldb_env *e);
 struct ldb_shape *ldb_env_shape(struct ldb_env *e);
+struct store_mirror *ldb_env_mirror(struct ldb_env *e);
 
 /* ---- for the store; results as in ldb.h ---- */
 
@@ -82,7 +84,7 @@ int ldb_file_append(struct ldb_file *f, struct slice bytes);
 int ldb_file_flush(struct ldb_file *f);
 int ldb_file_sync(struct ldb_file *f);
 /* Whether a manifest has grown so much that a new one, which lists only the live files, is due.
- * So it is when there is a newer data key. */
+ * So it is when there is a newer data key, or when the mirror asks for one. */
 bool ldb_file_is_long_manifest(const struct ldb_file *f);
 /* Frees it. */
 int ldb_file_close(struct ldb_file *f);

@@ -74,6 +74,11 @@ struct ExpectedBlock final : RandomAccessFile {
                        : s;
         };
         Status s = judge(stored->Read(offset, n, result, scratch));
+        if (!s.ok() && store_table_read_mirror(&stored->file, offset, n, ours(checksum),
+                                               reinterpret_cast<uint8_t *>(scratch))) {
+            *result = Slice(scratch, n);
+            return Status::OK();
+        }
         return !s.ok() && stored->damage->may_absorb(s)
                    ? judge(stored->read_again(offset, n, result, scratch))
                    : s;

@@ -17,6 +17,7 @@
 #include "base/mem.h"
 #include "base/scoped.h"
 #include "base/store/all.h"
+#include "base/store/mirror.h"
 #include "files/fs.h"
 #include "files/keyring.h"
 #include "store_internal.h"
@@ -64,12 +65,14 @@ static bool is_numbered(const char *name, const char *suffix)
 
 static bool is_table(const char *name)
 {
-    return is_numbered(name, ".ldb") || is_numbered(name, ".sst");
+    return is_numbered(name, ".ldb") || is_numbered(name, ".sst") ||
+           is_numbered(name, "-ldb" MIRROR_SUFFIX);
 }
 
 static bool is_log_or_manifest(const char *name)
 {
     return is_numbered(name, ".log") || strcmp(name, "CURRENT") == 0 ||
+           is_numbered(name, "-log" MIRROR_SUFFIX) || strcmp(name, "CURRENT" MIRROR_SUFFIX) == 0 ||
            slice_has_prefix(slice_str(name), slice_str("MANIFEST-"));
 }
 
@@ -78,6 +81,7 @@ static bool is_folder_of_stores(const char *name)
 {
     return strcmp(name, "raft") == 0 || strcmp(name, "state") == 0 ||
            strcmp(name, "state.unused") == 0 || strcmp(name, "diverged") == 0 ||
+           strcmp(name, MIRROR_FOLDER) == 0 ||
            (slice_has_prefix(slice_str(name), slice_str("state.")) &&
             is_numbered(name + strlen("state."), ""));
 }

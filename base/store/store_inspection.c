@@ -1,13 +1,18 @@
 /* See store_inspection.h. */
 #include "store_inspection.h"
 
+#include "base/disk/damage.h"
 #include "base/disk/file.h"
 #include "base/log.h"
+#include "base/order.h"
 #include "base/scoped.h"
 #include "base/store.h"
+#include "files/fs.h"
 #include "ldb_key.h"
 #include "ldb_patch.h"
 #include "store_log.h"
+#include "store_mirror.h"
+#include "store_mirror_table.h"
 
 #include <dirent.h>
 #include <endian.h>
@@ -38,25 +43,35 @@ enum { BATCH_HEAD = 12 }; /* first sequence number u64 LE | count of changes u32
 struct listed_table {
     uint64_t number, bytes;
     struct slice last_key;
+    bool is_damaged[STORE_SIDES]; /* as far as its size shows */
     UT_hash_handle hh;
 };
 
 struct inspected_log {
     struct inspected_log *next; /* by their numbers */
     uint64_t number;
-    const char *path;
+    const char *paths[STORE_SIDES]; /* The second is NULL if it is not mirrored. */
     struct store_log_reading reading;
 };
 
 struct store_inspection {
     struct arena *arena;
-    const char *dir;
+    const char *dir, *mirror_dir; /* the second may be NULL */
+    struct store_mirror *mirror;  /* NULL: nothing is written */
     bool is_synced, is_replayed, must_exist;
     bool may_lack_tables; /* They become holes. */
     struct status *error;
 
-    bool has_current, has_mark, has_data; /* from the directory */
-    struct inspected_log *logs;
+    bool has_mark, has_data; /* These come from the directories. */
+    uint64_t newest_table, newest_manifest[STORE_SIDES];
+    struct inspected_log *logs, *live_logs;
+
+    struct current {
+        const char *path;
+        bool exists, is_damaged;
+        uint64_t manifest; /* 0: it names none */
+    } current[STORE_SIDES];
+    const char *dispensed_log; /* the path of a missing one, or NULL */
 
     struct inspected_log manifest;
     uint64_t log_number, last_sequence;
@@ -71,88 +86,152 @@ static struct status *damaged(const char *path, const char *what)
     return status_new(CORRUPT, "damaged data in \"%s\": %s", path, what);
 }
 
-static const char *path_of(const struct store_inspection *x, const char *name)
+static const char *path_of(const struct store_inspection *x, struct arena *a, int side,
+                           const char *name)
 {
-    return arena_printf(x->arena, "%s/%s", x->dir, name);
+    if (side == STORE_ORIGINAL) {
+        return arena_printf(a, "%s/%s", x->dir, name);
+    }
+    return x->mirror_dir != NULL ? store_copy_path(a, x->mirror_dir, name) : NULL;
+}
+
+static struct inspected_log log_of(const struct store_inspection *x, enum store_file_kind kind,
+                                   uint64_t number)
+{
+    const char *name = store_file_name(x->arena, kind, number);
+    bool is_mirrored = x->is_synced || kind == STORE_FILE_MANIFEST;
+    return (struct inspected_log){
+        .number = number,
+        .paths = {path_of(x, x->arena, STORE_ORIGINAL, name),
+                  is_mirrored ? path_of(x, x->arena, STORE_MIRROR, name) : NULL}};
 }
 
 /* Reads it, and refuses an end that is worse than `worst`. */
 static struct status *read_log(struct inspected_log *log, enum store_log_end worst)
 {
-    TRY(store_log_read(log->path, &log->reading));
-    if (log->reading.end < worst) {
+    const struct store_log_reading *r = &log->reading;
+    TRY(store_log_read(log->paths, &log->reading));
+    if (!r->exists[STORE_ORIGINAL] && !r->exists[STORE_MIRROR]) {
+        return store_file_error(log->paths[STORE_ORIGINAL], ENOENT);
+    }
+    if (r->end < worst) {
         return status_new(CORRUPT,
                           "damaged data in \"%s\": the record at byte %" PRIu64
-                          " is invalid, and no power failure explains that",
-                          log->path, log->reading.valid_bytes);
+                          " is invalid, and no power failure explains that%s",
+                          log->paths[STORE_ORIGINAL], r->valid_bytes,
+                          r->exists[STORE_MIRROR] ? "; its mirror cannot repair it" : "");
     }
     return NULL;
 }
 
-/* ---- the directory ---- */
+/* ---- the directories ---- */
 
-static void note_name(struct store_inspection *x, const char *name)
+static void note_name(struct store_inspection *x, int side, const char *name)
 {
-    char *suffix = NULL;
-    uint64_t number = strtoull(name, &suffix, 10);
-    x->has_current |= strcmp(name, "CURRENT") == 0;
+    uint64_t number = 0;
+    enum store_file_kind kind = store_file_kind(name, side, &number);
     x->has_mark |= strcmp(name, MARK_NAME) == 0;
-    x->has_data |= number != 0 && strcmp(suffix, ".ldb") == 0;
-    if (number == 0 || strcmp(suffix, ".log") != 0) {
+    if (kind == STORE_FILE_TABLE) {
+        x->has_data = true;
+        x->newest_table = max_u64(x->newest_table, number);
+    } else if (kind == STORE_FILE_MANIFEST) {
+        x->newest_manifest[side] = max_u64(x->newest_manifest[side], number);
+    }
+    if (kind != STORE_FILE_LOG || (side == STORE_MIRROR && !x->is_synced)) {
         return;
     }
-    struct inspected_log **at = &x->logs, *log = ARENA_NEW(x->arena, struct inspected_log);
+    struct inspected_log **at = &x->logs;
     while (*at != NULL && (*at)->number < number) {
         at = &(*at)->next;
     }
-    *log = (struct inspected_log){.next = *at, .number = number, .path = path_of(x, name)};
-    *at = log;
+    if (*at == NULL || (*at)->number != number) {
+        struct inspected_log *log = ARENA_NEW(x->arena, struct inspected_log);
+        *log = log_of(x, kind, number);
+        log->next = *at;
+        *at = log;
+    }
     struct stat info;
-    x->has_data |= stat(log->path, &info) != 0 || info.st_size > 0;
+    x->has_data |= stat((*at)->paths[side], &info) != 0 || info.st_size > 0;
 }
 
-static struct status *list_files(struct store_inspection *x)
+static struct status *list_files(struct store_inspection *x, int side, const char *dir)
 {
     struct dirent **names = NULL;
-    int count = scandir(x->dir, &names, NULL, NULL);
+    int count = scandir(dir, &names, NULL, NULL);
     if (count < 0) {
-        return errno == ENOENT ? NULL : store_file_error(x->dir, errno);
+        return errno == ENOENT ? NULL : store_file_error(dir, errno);
     }
     for (int i = 0; i < count; i++) {
-        note_name(x, names[i]->d_name);
+        note_name(x, side, names[i]->d_name);
         free(names[i]);
     }
     free(names);
     return NULL;
 }
 
-/* ---- the manifest and its tables ---- */
+/* ---- CURRENT ---- */
 
-static struct status *read_current(struct store_inspection *x)
+static struct slice text_of_current(const struct store_inspection *x, uint64_t manifest)
 {
-    const char *path = path_of(x, "CURRENT");
+    const char *name = store_file_name(x->arena, STORE_FILE_MANIFEST, manifest);
+    return slice_str(arena_printf(x->arena, "%s\n", name));
+}
+
+static struct status *read_current(struct store_inspection *x, int side)
+{
+    struct current *c = &x->current[side];
+    struct store_copy file SCOPED(store_copy_deinit) = {0};
+    c->path = path_of(x, x->arena, side, "CURRENT");
+    TRY(store_copy_read(c->path, 0, &file));
+    c->exists = file.exists;
     char name[32] = "";
-    struct disk_file *f = NULL;
-    int error = disk_file_open(path, &f);
-    if (error != 0) {
-        return store_file_error(path, error);
+    uint64_t number = 0;
+    if (file.content.len > 0 && file.content.len < sizeof(name)) {
+        memcpy(name, file.content.data, file.content.len - 1);
     }
-    size_t size = disk_file_size(f), prefix = strlen("MANIFEST-");
-    if (size < sizeof(name)) {
-        error = disk_file_read(f, 0, size, (uint8_t *)name);
+    if (store_file_kind(name, STORE_ORIGINAL, &number) == STORE_FILE_MANIFEST &&
+        slice_eq(buf_slice(&file.content), text_of_current(x, number))) {
+        c->manifest = number;
     }
-    (void)disk_file_close(f);
-    if (error != 0) {
-        return store_file_error(path, error);
-    }
-    size_t end = prefix + strspn(name + prefix, "0123456789");
-    if (strncmp(name, "MANIFEST-", prefix) != 0 || name[end] != '\n' || end + 1 != size) {
-        return damaged(path, "it does not name a manifest");
-    }
-    name[end] = '\0';
-    x->manifest.path = path_of(x, name);
     return NULL;
 }
+
+static bool has_manifest(const struct store_inspection *x, int side, uint64_t number)
+{
+    const char *path = log_of(x, STORE_FILE_MANIFEST, number).paths[side];
+    return path != NULL && access(path, F_OK) == 0;
+}
+
+/* The file has no checksum, and either copy may be old. So the newer manifest counts, if it exists. */
+static struct status *choose_manifest(struct store_inspection *x)
+{
+    struct current *original = &x->current[STORE_ORIGINAL], *copy = &x->current[STORE_MIRROR];
+    uint64_t number = max_u64(original->manifest, copy->manifest);
+    if (original->manifest != 0 && copy->manifest != 0 &&
+        !has_manifest(x, STORE_ORIGINAL, number) && !has_manifest(x, STORE_MIRROR, number)) {
+        number = original->manifest + copy->manifest - number;
+    }
+    if (number == 0) {
+        return original->exists ? damaged(original->path, "it does not name a manifest")
+                                : store_file_error(original->path, ENOENT);
+    }
+    original->is_damaged = original->manifest != number;
+    /* A crash between the two renames leaves the copy behind, and the manifest that it names in place. */
+    copy->is_damaged =
+        copy->exists && copy->manifest != number &&
+        (copy->manifest > number || !has_manifest(x, STORE_ORIGINAL, copy->manifest));
+    for (int side = 0; side < STORE_SIDES; side++) {
+        const struct current *c = &x->current[side];
+        if (c->is_damaged && !has_manifest(x, side, number) &&
+            max_u64(x->newest_manifest[side], c->manifest) > number) {
+            return damaged(c->path, "it names no manifest that exists, and its other copy is old");
+        }
+    }
+    x->manifest = log_of(x, STORE_FILE_MANIFEST, number);
+    return NULL;
+}
+
+/* ---- the manifest and its tables ---- */
 
 static struct listed_table *find_table(const struct store_inspection *x, uint64_t number)
 {
@@ -211,16 +290,14 @@ static struct status *take_edit(void *ctx, struct slice record)
             take_table(x, &r, field == NEW_FILE);
             break;
         default:
-            return damaged(x->manifest.path, "a record has an unknown field");
+            return damaged(x->manifest.paths[STORE_ORIGINAL], "a record has an unknown field");
         }
     }
-    return reader_ok(&r) ? NULL : damaged(x->manifest.path, "a record is cut off");
+    return reader_ok(&r) ? NULL : damaged(x->manifest.paths[STORE_ORIGINAL], "a record is cut off");
 }
 
-static struct status *check_table(const struct store_inspection *x, const struct listed_table *t)
+static struct status *check_size(const char *path, uint64_t listed_bytes)
 {
-    SCOPED_ARENA(a);
-    const char *path = arena_printf(a, "%s/%06" PRIu64 ".ldb", x->dir, t->number);
     struct disk_file *f = NULL;
     int error = disk_file_open(path, &f);
     if (error != 0) {
@@ -228,11 +305,34 @@ static struct status *check_table(const struct store_inspection *x, const struct
     }
     uint64_t bytes = disk_file_size(f);
     (void)disk_file_close(f);
-    if (bytes != t->bytes) {
-        return damaged(
-            path, arena_printf(a, "it has %" PRIu64 " bytes instead of %" PRIu64, bytes, t->bytes));
+    if (bytes != listed_bytes) {
+        return status_new(CORRUPT,
+                          "damaged data in \"%s\": it has %" PRIu64 " bytes instead of %" PRIu64,
+                          path, bytes, listed_bytes);
     }
     return NULL;
+}
+
+static struct status *check_table(const struct store_inspection *x, struct listed_table *t)
+{
+    SCOPED_ARENA(a);
+    const char *name = store_file_name(a, STORE_FILE_TABLE, t->number);
+    const char *paths[] = {path_of(x, a, STORE_ORIGINAL, name), path_of(x, a, STORE_MIRROR, name)};
+    bool is_mirrored = x->is_synced && x->mirror_dir != NULL;
+    for (int side = 0; side < (is_mirrored ? STORE_SIDES : 1); side++) {
+        struct status *st = check_size(paths[side], t->bytes);
+        if (st != NULL && (st->code != STATUS_CORRUPT || !is_mirrored)) {
+            return st;
+        }
+        t->is_damaged[side] = status_consume(st);
+    }
+    if (!is_mirrored || !t->is_damaged[STORE_ORIGINAL]) {
+        return NULL;
+    }
+    struct store_merged_table merged = {0};
+    struct status *st = store_merge_table(paths, t->bytes, &merged);
+    buf_deinit(&merged.content);
+    return st;
 }
 
 /* ---- write-ahead logs ---- */
@@ -266,51 +366,150 @@ static bool may_be_later_batch(void *ctx, struct slice data, size_t distance)
     return first >= x->next_sequence && first <= torn + distance;
 }
 
+/* If both copies of the manifest have lost the same flush, its table and its new log show that. */
+static bool may_lack_log(const struct store_inspection *x)
+{
+    const struct store_log_reading *r = &x->manifest.reading;
+    bool has_later_flush = x->live_logs != NULL && x->newest_table > x->log_number &&
+                           find_table(x, x->newest_table) == NULL;
+    return x->is_replayed && r->mirror_bytes == r->valid_bytes && !has_later_flush;
+}
+
 static struct status *check_logs(struct store_inspection *x)
 {
-    while (x->logs != NULL && x->logs->number < x->log_number) {
-        x->logs = x->logs->next;
+    x->live_logs = x->logs;
+    while (x->live_logs != NULL && x->live_logs->number < x->log_number) {
+        x->live_logs = x->live_logs->next;
     }
-    if (x->log_number != 0 && (x->logs == NULL || x->logs->number != x->log_number)) {
-        return status_new(CORRUPT,
-                          "damaged data in \"%s/%06" PRIu64
-                          ".log\": the file is missing, or \"%s\" has lost its last records",
-                          x->dir, x->log_number, x->manifest.path);
+    if (x->log_number != 0 && (x->live_logs == NULL || x->live_logs->number != x->log_number)) {
+        x->dispensed_log = log_of(x, STORE_FILE_LOG, x->log_number).paths[STORE_ORIGINAL];
+        if (!may_lack_log(x)) {
+            return status_new(CORRUPT,
+                              "damaged data in \"%s\": the file is missing, or \"%s\" has lost its "
+                              "last records",
+                              x->dispensed_log, x->manifest.paths[STORE_ORIGINAL]);
+        }
     }
-    enum store_log_end worst = x->is_replayed && x->has_mark ? STORE_LOG_DAMAGED : STORE_LOG_GAP;
-    for (struct inspected_log *log = x->logs; log != NULL; log = log->next) {
-        x->log_path = log->path;
+    bool is_dispensable = x->is_replayed && (x->has_mark || x->mirror_dir != NULL);
+    enum store_log_end worst = is_dispensable ? STORE_LOG_DAMAGED : STORE_LOG_GAP;
+    for (struct inspected_log *log = x->live_logs; log != NULL; log = log->next) {
+        x->log_path = log->paths[STORE_ORIGINAL];
         if (x->is_synced) {
             log->reading = (struct store_log_reading){
                 .take = take_batch, .may_follow = may_be_later_batch, .ctx = x};
         }
         TRY(read_log(log, x->is_synced ? STORE_LOG_TORN : worst));
+        /* A power failure may leave a new log's name in the mirror alone. */
+        log->reading.is_damaged[STORE_ORIGINAL] &=
+            log->reading.valid_bytes > 0 || log->number == x->log_number;
     }
     return NULL;
 }
 
-/* ---- store_inspection.h ---- */
-
 static struct status *inspect(struct store_inspection *x)
 {
-    TRY(list_files(x));
-    if (!x->has_current && !x->has_data) {
+    TRY(list_files(x, STORE_ORIGINAL, x->dir));
+    TRY(read_current(x, STORE_ORIGINAL));
+    if (x->mirror_dir != NULL) {
+        TRY(list_files(x, STORE_MIRROR, x->mirror_dir));
+        TRY(read_current(x, STORE_MIRROR));
+    }
+    if (!x->current[STORE_ORIGINAL].exists && !x->current[STORE_MIRROR].exists && !x->has_data) {
         return x->must_exist
                    ? status_new(CORRUPT, "damaged data: there is no store in \"%s\"", x->dir)
                    : NULL;
     }
-    TRY(read_current(x));
-    x->manifest.reading = (struct store_log_reading){.take = take_edit, .ctx = x};
+    TRY(choose_manifest(x));
+    struct store_log_reading *r = &x->manifest.reading;
+    *r = (struct store_log_reading){.take = take_edit, .ctx = x};
     TRY(read_log(&x->manifest, STORE_LOG_TORN));
+    r->is_damaged[STORE_MIRROR] |= !r->exists[STORE_MIRROR] && x->current[STORE_MIRROR].exists;
     if (x->log_number == 0 && (x->has_data || x->must_exist)) { /* The first opening names a log. */
-        return damaged(x->manifest.path, "it has lost its records");
+        return damaged(x->manifest.paths[STORE_ORIGINAL], "it has lost its records");
     }
     TRY(check_logs(x));
-    for (const struct listed_table *t = x->tables; t != NULL && !x->may_lack_tables; t = t->hh.next) {
+    for (struct listed_table *t = x->tables; t != NULL && !x->may_lack_tables; t = t->hh.next) {
         TRY(check_table(x, t));
     }
     return NULL;
 }
+
+/* ---- repairs ---- */
+
+static struct status *rewrite(const char *path, bool exists, struct slice content)
+{
+    damage_found(path, exists ? "a part of it is missing or invalid" : "the file is missing");
+    int error = store_copy_write(path, STORE_COPY_TEMPORARY, content, DISK_FILE_IS_ESSENTIAL);
+    if (error != 0) {
+        return store_write_error(path, error);
+    }
+    damage_repaired(path);
+    return NULL;
+}
+
+static struct status *repair_log(struct inspected_log *log)
+{
+    struct store_log_reading *r = &log->reading;
+    if (r->is_damaged[STORE_ORIGINAL]) {
+        TRY(rewrite(log->paths[STORE_ORIGINAL], r->exists[STORE_ORIGINAL],
+                    buf_slice(&r->repaired)));
+    }
+    buf_deinit(&r->repaired);
+    return NULL;
+}
+
+/* A table that lacks only its copy does not keep the store from opening, not even on a full disk. */
+static struct status *repair_table(const struct store_inspection *x, const struct listed_table *t)
+{
+    store_mirror_know_table(x->mirror, t->number, t->bytes,
+                            x->current[STORE_MIRROR].exists || !t->is_damaged[STORE_MIRROR]);
+    if (!t->is_damaged[STORE_ORIGINAL] && !t->is_damaged[STORE_MIRROR]) {
+        return NULL;
+    }
+    struct status *st = store_mirror_repair_table(x->mirror, t->number);
+    if (st == NULL || t->is_damaged[STORE_ORIGINAL]) {
+        return st;
+    }
+    LOGW("store", "a table stays without a copy for now: %s", st->message);
+    status_free(st);
+    return NULL;
+}
+
+static struct status *remove_temporary(const struct store_inspection *x, const char *dir)
+{
+    const char *path = arena_printf(x->arena, "%s/" STORE_COPY_TEMPORARY, dir);
+    return access(path, F_OK) != 0 || unlink(path) == 0 ? NULL : store_write_error(path, errno);
+}
+
+/* The copies of logs, of the manifest and of CURRENT need no repair, because the opening replaces them. */
+static struct status *repair(struct store_inspection *x)
+{
+    if (x->mirror_dir == NULL) {
+        for (const struct listed_table *t = x->tables; x->is_synced && t != NULL; t = t->hh.next) {
+            store_mirror_know_table(x->mirror, t->number, t->bytes, false);
+        }
+        return NULL;
+    }
+    TRY(remove_temporary(x, x->dir));
+    TRY(remove_temporary(x, x->mirror_dir));
+    for (const struct listed_table *t = x->tables; x->is_synced && t != NULL; t = t->hh.next) {
+        TRY(repair_table(x, t));
+    }
+    for (struct inspected_log *log = x->live_logs; log != NULL; log = log->next) {
+        TRY(repair_log(log));
+    }
+    TRY(repair_log(&x->manifest));
+    const struct current *c = &x->current[STORE_ORIGINAL];
+    if (c->is_damaged) { /* The whole directory may have been missing. */
+        TRY(rewrite(c->path, c->exists, text_of_current(x, x->manifest.number)));
+        if (!fs_make_durable_dir(x->dir)) {
+            return store_write_error(x->dir, errno);
+        }
+    }
+    return store_mirror_sweep(x->mirror, x->log_number, x->manifest.number);
+}
+
+/* ---- store_inspection.h ---- */
 
 struct store_inspection *store_inspection_create(const char *dir, const struct store_options *o)
 {
@@ -318,25 +517,39 @@ struct store_inspection *store_inspection_create(const char *dir, const struct s
     struct store_inspection *x = ARENA_NEW(a, struct store_inspection);
     *x = (struct store_inspection){.arena = a,
                                    .dir = arena_strdup(a, dir),
+                                   .mirror_dir =
+                                       o->mirror != NULL ? arena_strdup(a, o->mirror) : NULL,
                                    .is_synced = o->synced,
                                    .is_replayed = o->replayed,
                                    .must_exist = o->must_exist,
-                                   .may_lack_tables = o->makes_holes && o->has_peers};
+                                   .may_lack_tables = o->makes_holes && o->has_peers && !o->synced};
     return x;
 }
 
 void store_inspection_destroy(struct store_inspection *x)
 {
     if (x != NULL) {
+        for (struct inspected_log *log = x->logs; log != NULL; log = log->next) {
+            buf_deinit(&log->reading.repaired);
+        }
+        buf_deinit(&x->manifest.reading.repaired);
         HASH_CLEAR(hh, x->tables);
         status_free(x->error);
         arena_destroy(x->arena);
     }
 }
 
+void store_inspection_repair_with(struct store_inspection *x, struct store_mirror *m)
+{
+    x->mirror = m;
+}
+
 bool store_inspection_run(struct store_inspection *x)
 {
     x->error = inspect(x);
+    if (x->error == NULL && x->mirror != NULL) {
+        x->error = repair(x);
+    }
     return x->error == NULL;
 }
 
@@ -347,11 +560,11 @@ struct status *store_inspection_error(const struct store_inspection *x)
 
 uint64_t store_inspection_valid_bytes(const struct store_inspection *x, const char *path)
 {
-    if (x->manifest.path != NULL && strcmp(x->manifest.path, path) == 0) {
+    if (x->manifest.number != 0 && strcmp(x->manifest.paths[STORE_ORIGINAL], path) == 0) {
         return x->manifest.reading.valid_bytes;
     }
-    for (const struct inspected_log *log = x->logs; log != NULL; log = log->next) {
-        if (strcmp(log->path, path) == 0) {
+    for (const struct inspected_log *log = x->live_logs; log != NULL; log = log->next) {
+        if (strcmp(log->paths[STORE_ORIGINAL], path) == 0) {
             return log->reading.valid_bytes;
         }
     }
@@ -364,19 +577,38 @@ struct slice store_inspection_last_key(const struct store_inspection *x, uint64_
     return t != NULL ? t->last_key : slice_make(NULL, 0);
 }
 
+static void report_replaced(bool is_damaged, const char *path, bool exists)
+{
+    if (is_damaged) {
+        damage_found(path, exists ? "a part of it is missing or invalid" : "the file is missing");
+        damage_repaired(path);
+    }
+}
+
+static void report_copy(const struct inspected_log *log)
+{
+    report_replaced(log->reading.is_damaged[STORE_MIRROR], log->paths[STORE_MIRROR],
+                    log->reading.exists[STORE_MIRROR]);
+}
+
 void store_inspection_opened(const struct store_inspection *x)
 {
-    for (const struct inspected_log *log = x->logs; x->has_data && log != NULL; log = log->next) {
+    for (const struct inspected_log *log = x->live_logs; log != NULL; log = log->next) {
         if (log->reading.end < STORE_LOG_TORN) {
             LOGW("store",
                  "\"%s\" %s at byte %" PRIu64
                  ". The rest of it was discarded, and is applied again from the Raft log",
-                 log->path,
+                 log->paths[STORE_ORIGINAL],
                  log->reading.end == STORE_LOG_GAP ? "had a gap, as is usual after a power failure,"
                                                    : "was damaged",
                  log->reading.valid_bytes);
         }
+        report_replaced(log->reading.end == STORE_LOG_DAMAGED, log->paths[STORE_ORIGINAL], true);
+        report_copy(log);
     }
+    report_replaced(x->dispensed_log != NULL, x->dispensed_log, false);
+    report_copy(&x->manifest);
+    report_replaced(x->current[STORE_MIRROR].is_damaged, x->current[STORE_MIRROR].path, true);
     if (x->is_replayed && !x->has_mark) { /* Without the mark, a start only refuses more. */
         SCOPED_ARENA(a);
         const char *path = arena_printf(a, "%s/%s", x->dir, MARK_NAME);

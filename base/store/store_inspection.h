@@ -9,6 +9,10 @@
  * 3. The sequence numbers of a synced store have no gap.
  * 4. Each table that the manifest lists exists, with its size.
  *
+ * With a mirror (base/store/mirror.h), these rules apply to what both copies yield together. A replayed
+ * store may then lack its write-ahead log, if the copy of the manifest shows that no flush is lost. A store
+ * that makes holes and has peers is exempt from rule 4.
+ *
  * The log of a replayed store is read up to its first bad record. Release 0.11 and earlier kept
  * synced writes in it, so there that record must look torn. The empty file 000000.dbtmp marks a
  * store that was last opened by a later release. The earlier ones delete it, as a temporary file.
@@ -20,10 +24,14 @@
 
 struct status;
 struct store_inspection;
+struct store_mirror;
 struct store_options;
 
 struct store_inspection *store_inspection_create(const char *dir, const struct store_options *o);
 void store_inspection_destroy(struct store_inspection *x);
+/* For a store that is about to be opened. If it passes, the run then also rewrites the damaged originals,
+ * and tells the mirror which tables there are. */
+void store_inspection_repair_with(struct store_inspection *x, struct store_mirror *m);
 /* Is called once. Returns false if the store must not be opened. */
 bool store_inspection_run(struct store_inspection *x);
 /* A copy of the reason, or NULL. */
@@ -33,7 +41,7 @@ struct status *store_inspection_error(const struct store_inspection *x);
 uint64_t store_inspection_valid_bytes(const struct store_inspection *x, const char *path);
 /* Empty if the manifest did not list the table. For any thread. */
 struct slice store_inspection_last_key(const struct store_inspection *x, uint64_t table);
-/* The store is open, and its former logs are deleted. Reports what was dropped, and sets the mark. */
+/* The store is open, and its former logs are deleted. Reports what was dropped or repaired, and sets the mark. */
 void store_inspection_opened(const struct store_inspection *x);
 
 #endif

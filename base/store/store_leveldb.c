@@ -228,16 +228,18 @@ static struct status *open_db(struct store_ldb *s, const struct store_options *o
                                   .has_spare_descriptors = spare_descriptors(o) != 0,
                                   .is_synced = o->synced,
                                   .is_replayed = o->replayed,
+                                  .mirror = o->mirror,
                                   .log_bytes = counter(o, "log"),
                                   .table_bytes = counter(o, "tables")};
     options.env = s->env = ldb_env_create(s->path, &env);
     options.holes = s->base.holes;
     options.inspection = s->inspection = store_inspection_create(s->path, o);
+    store_inspection_repair_with(s->inspection, ldb_env_mirror(s->env));
     char *err = ldb_open(s->path, &options, &s->db);
     struct status *st = store_inspection_error(s->inspection);
     if (st != NULL) {
         mem_free(err);
-        return with_inspection_hint(st);
+        return st->code == STATUS_LIMIT ? st : with_inspection_hint(st);
     }
     if (err != NULL) {
         return open_error(s->path, err);

@@ -4,6 +4,7 @@
 #include "base/disk/space.h"
 #include "base/loop/system_clock.h"
 #include "base/store/all.h"
+#include "base/store/mirror.h"
 #include "ldb.h"
 #include "store_internal.h"
 
@@ -33,7 +34,7 @@ void store_list_remove(struct store_entry *e)
     pthread_mutex_unlock(&stores.mutex);
 }
 
-static struct status *visit(struct status *(*fn)(struct store *s, uint64_t arg), uint64_t arg)
+static struct status *visit(struct status *(*fn)(struct store *s, const void *arg), const void *arg)
 {
     struct status *st = NULL;
     pthread_mutex_lock(&stores.mutex);
@@ -50,7 +51,7 @@ static struct status *visit(struct status *(*fn)(struct store *s, uint64_t arg),
     return st;
 }
 
-static struct status *flush(struct store *s, uint64_t unused)
+static struct status *flush(struct store *s, const void *unused)
 {
     (void)unused;
     return store_flush(s);
@@ -58,7 +59,17 @@ static struct status *flush(struct store *s, uint64_t unused)
 
 struct status *stores_flush(void)
 {
-    return visit(flush, 0);
+    return visit(flush, NULL);
+}
+
+static struct status *begin_mirror(struct store *s, const void *data_dir)
+{
+    return store_begin_mirror(s, data_dir);
+}
+
+struct status *stores_begin_mirrors(const char *data_dir)
+{
+    return visit(begin_mirror, data_dir);
 }
 
 static bool is_depleted_and_early(void *until_ms)
@@ -66,9 +77,9 @@ static bool is_depleted_and_early(void *until_ms)
     return monotonic_ms() < *(const uint64_t *)until_ms && space_measure().level >= SPACE_DEPLETED;
 }
 
-static struct status *compact(struct store *s, uint64_t ms)
+static struct status *compact(struct store *s, const void *ms)
 {
-    uint64_t until_ms = monotonic_ms() + ms;
+    uint64_t until_ms = monotonic_ms() + *(const uint64_t *)ms;
     if (is_depleted_and_early(&until_ms)) {
         ldb_compact_range(s->db, slice_make(NULL, 0), slice_make(NULL, 0), is_depleted_and_early,
                           &until_ms);
@@ -78,5 +89,5 @@ static struct status *compact(struct store *s, uint64_t ms)
 
 void stores_compact_while_depleted(uint64_t ms)
 {
-    status_free(visit(compact, ms));
+    status_free(visit(compact, &ms));
 }

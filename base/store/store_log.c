@@ -8,15 +8,12 @@
  */
 #include "store_log.h"
 
-#include "base/disk/file.h"
 #include "base/scoped.h"
-#include "files/disk_read.h"
 #include "files/keyring.h"
 #include "ldb_patch.h"
 #include "store_table.h"
 
 #include <endian.h>
-#include <errno.h>
 #include <string.h>
 #include <sys/param.h>
 
@@ -51,6 +48,11 @@ static int fragment(const struct wal *w, size_t at, size_t *out_end)
     return p[6];
 }
 
+static size_t behind_padding(size_t at)
+{
+    return at + (BLOCK - at % BLOCK < HEAD ? BLOCK - at % BLOCK : 0);
+}
+
 /* Passes the valid records on. *out_bad is the place of the first fragment that is not valid. */
 static struct status *take_records(const struct wal *w, struct store_log_reading *r,
                                    size_t *out_bad)
@@ -58,7 +60,7 @@ static struct status *take_records(const struct wal *w, struct store_log_reading
     SCOPED_BUF(record);
     size_t at = 0;
     for (bool is_inside = false;;) {
-        at += BLOCK - at % BLOCK < HEAD ? BLOCK - at % BLOCK : 0;
+        at = behind_padding(at);
         size_t end = 0;
         int type = fragment(w, at, &end);
         if (type == 0 || (type == WHOLE || type == FIRST) == is_inside) {
@@ -140,56 +142,135 @@ static enum store_log_end judge(const struct wal *w, size_t at, const struct sto
 
 /* ---- files ---- */
 
-struct status *store_file_error(const char *path, int error)
+static struct wal wal_of(const struct store_copy *c)
 {
-    if (error == ENOENT || error == EBADMSG) {
-        return status_new(CORRUPT, "damaged data in \"%s\": %s", path,
-                          error == ENOENT ? "the file is missing"
-                                          : "its header fails its checksum");
-    }
-    return status_new(IO, "cannot read \"%s\": %s", path, strerror(error));
+    return (struct wal){c->content.data, c->stored.len > 0 ? c->stored.data : c->content.data,
+                        c->content.len};
 }
 
-/* out_stored stays empty unless the file is encrypted. Returns 0 or an errno. */
-static int read_whole(const char *path, struct buf *out_content, struct buf *out_stored)
+static struct status *read_copy(const struct store_copy *c, struct store_log_reading *r)
 {
-    struct disk_file *f = NULL;
-    int error = disk_file_open(path, &f);
-    if (error != 0) {
-        return error;
-    }
-    size_t size = disk_file_size(f);
-    if (size > 0) {
-        error = disk_file_read(f, 0, size, buf_extend(out_content, size));
-    }
-    if (size > 0 && error == 0 && disk_file_start(f) > 0) {
-        error = disk_read(disk_file_fd(f), disk_file_start(f), size, buf_extend(out_stored, size));
-    }
-    (void)disk_file_close(f);
-    return error;
-}
-
-struct status *store_log_read(const char *path, struct store_log_reading *r)
-{
-    SCOPED_BUF(content);
-    SCOPED_BUF(stored);
-    r->end = STORE_LOG_DAMAGED;
-    r->valid_bytes = 0;
-    int error = read_whole(path, &content, &stored);
-    if (error != 0) {
-        return error == EBADMSG ? NULL : store_file_error(path, error);
-    }
-    struct wal w = {content.data, stored.len > 0 ? stored.data : content.data, content.len};
+    struct wal w = wal_of(c);
     size_t bad = 0;
+    r->valid_bytes = 0;
     TRY(take_records(&w, r, &bad));
     r->end = judge(&w, bad, r);
-    if (bad == 0 && stored.len == 0 && keyring_newest() != 0 && w.len > 0 && w.len < KEY_HEAD) {
+    bool may_lack_header = bad == 0 && !c->is_encrypted && keyring_newest() != 0;
+    if (c->is_unreadable && bad == 0) {
+        r->end = STORE_LOG_DAMAGED;
+    } else if (may_lack_header && w.len > 0 && w.len < KEY_HEAD) {
         r->end = STORE_LOG_TORN;
-    }
-    /* If the header of an encrypted file is lost, the records behind it cannot be recognized. */
-    if (r->end == STORE_LOG_TORN && stored.len == 0 && keyring_newest() != 0 && w.len > PAGE &&
-        bad == 0 && has_unwritten_sector(&w, 0, HEAD)) {
-        r->end = STORE_LOG_GAP;
+    } else if (may_lack_header && r->end == STORE_LOG_TORN && w.len > PAGE &&
+               has_unwritten_sector(&w, 0, HEAD)) {
+        r->end = STORE_LOG_GAP; /* The records behind a lost header cannot be recognized. */
     }
     return NULL;
+}
+
+static enum store_log_end end_alone(const struct store_copy *c)
+{
+    struct store_log_reading r = {0};
+    status_free(read_copy(c, &r)); /* Only a callback can fail. */
+    return r.end;
+}
+
+/* ---- two copies ---- */
+
+/* An encrypted file whose header is lost reads as a plain one that is a page longer. */
+static void drop_lost_header(struct store_copy *c)
+{
+    struct wal w = wal_of(c);
+    size_t end = 0;
+    if (!c->is_encrypted && !c->is_unreadable && w.len > 0 && fragment(&w, 0, &end) == 0) {
+        store_copy_blank(c, w.len - MIN(w.len, STORE_COPY_HEADER));
+    }
+}
+
+static void extend_with_zeros(struct buf *b, size_t len)
+{
+    if (b->len < len) {
+        size_t more = len - b->len;
+        memset(buf_extend(b, more), 0, more);
+    }
+}
+
+/* Writes the fragments that only the mirror has into the original's content. A misdirected write can leave
+ * a valid fragment at a wrong place, but it spoils the rest, so the copy with the better end decides.
+ * Returns false if neither does. */
+static bool merge(struct store_copy *original, const struct store_copy *mirror, int mirror_lead,
+                  struct store_log_reading *r)
+{
+    struct wal theirs = wal_of(mirror);
+    for (size_t at = 0, end = 0;; at = behind_padding(end)) {
+        struct wal ours = wal_of(original);
+        size_t their_end = 0;
+        bool has_ours = fragment(&ours, at, &end) != 0;
+        if (fragment(&theirs, at, &their_end) == 0) {
+            if (!has_ours) {
+                return true;
+            }
+            continue;
+        }
+        if (has_ours && end == their_end &&
+            memcmp(ours.data + at, theirs.data + at, end - at) == 0) {
+            continue;
+        }
+        if (has_ours && mirror_lead == 0) {
+            return false;
+        }
+        if (has_ours && mirror_lead < 0) {
+            r->is_damaged[STORE_MIRROR] = true;
+            continue;
+        }
+        end = their_end;
+        extend_with_zeros(&original->content, end);
+        extend_with_zeros(&original->stored, original->stored.len > 0 ? end : 0);
+        memcpy(original->content.data + at, theirs.data + at, end - at);
+        r->is_damaged[STORE_ORIGINAL] = true;
+    }
+}
+
+static struct status *read_both(struct store_copy *original, struct store_copy *mirror,
+                                struct store_log_reading *r)
+{
+    bool agree = true;
+    if (!original->exists || original->is_unreadable || mirror->is_unreadable ||
+        !slice_has_prefix(buf_slice(&original->content), buf_slice(&mirror->content))) {
+        enum store_log_end mirror_end = end_alone(mirror);
+        int mirror_lead = (int)mirror_end - (int)end_alone(original);
+        r->is_damaged[STORE_MIRROR] = mirror_end == STORE_LOG_DAMAGED;
+        if (keyring_newest() != 0) {
+            drop_lost_header(mirror);
+        }
+        if (mirror->is_encrypted) {
+            drop_lost_header(original);
+        }
+        r->is_damaged[STORE_ORIGINAL] = !original->exists || original->is_unreadable;
+        original->is_unreadable = false; /* What the mirror does not supply stays invalid. */
+        agree = merge(original, mirror, mirror_lead, r);
+    }
+    TRY(read_copy(original, r));
+    r->mirror_bytes = mirror->content.len;
+    if (!agree || r->valid_bytes < r->mirror_bytes) { /* All that the mirror has was synced. */
+        r->end = STORE_LOG_DAMAGED;
+    }
+    if (r->is_damaged[STORE_ORIGINAL]) {
+        r->repaired = original->content;
+        r->repaired.len = r->valid_bytes;
+        original->content = (struct buf){0};
+    }
+    return NULL;
+}
+
+struct status *store_log_read(const char *const paths[STORE_SIDES], struct store_log_reading *r)
+{
+    struct store_copy original SCOPED(store_copy_deinit) = {0};
+    struct store_copy mirror SCOPED(store_copy_deinit) = {0};
+    TRY(store_copy_read(paths[STORE_ORIGINAL], STORE_COPY_STORED, &original));
+    if (paths[STORE_MIRROR] != NULL) {
+        TRY(store_copy_read(paths[STORE_MIRROR], STORE_COPY_STORED, &mirror));
+    }
+    r->exists[STORE_ORIGINAL] = original.exists;
+    r->exists[STORE_MIRROR] = mirror.exists;
+    return mirror.exists ? read_both(&original, &mirror, r) : read_copy(&original, r);
 }

@@ -9,8 +9,7 @@
 #ifndef BASE_STORE_LOG_H
 #define BASE_STORE_LOG_H
 
-#include "base/slice.h"
-#include "base/status.h"
+#include "store_copy.h"
 
 enum store_log_end {
     STORE_LOG_DAMAGED, /* No power failure leaves such a record. */
@@ -29,10 +28,15 @@ struct store_log_reading {
 
     enum store_log_end end;
     uint64_t valid_bytes; /* of the content, up to the end of the last valid record */
+    bool exists[STORE_SIDES], is_damaged[STORE_SIDES];
+    uint64_t mirror_bytes;
+    struct buf
+        repaired; /* the valid bytes, if the mirror had to supply some; the caller frees it */
 };
 
-struct status *store_log_read(const char *path, struct store_log_reading *r) STATUS_MUST_CHECK;
-/* The error for an errno of base/disk/file.h. */
-struct status *store_file_error(const char *path, int error) STATUS_MUST_CHECK;
+/* Takes each fragment from whichever copy has it, and changes no file. The mirror's path may be NULL.
+ * If there is no file, the log is empty. */
+struct status *store_log_read(const char *const paths[STORE_SIDES],
+                              struct store_log_reading *r) STATUS_MUST_CHECK;
 
 #endif

@@ -84,7 +84,8 @@ int store_table_open(struct store_tables *ts, const char *path, struct store_tab
         return error;
     }
     pthread_mutex_lock(&ts->mutex);
-    *out = (struct store_table){ts, file, ++ts->clock, disk_file_size(file)};
+    *out = (struct store_table){
+        .tables = ts, .file = file, .id = ++ts->clock, .size = disk_file_size(file)};
     pthread_mutex_unlock(&ts->mutex);
     return 0;
 }

@@ -20,6 +20,8 @@ struct store_table {
     struct store_tables *tables; /* NULL: not open */
     struct disk_file *file;
     uint64_t id, size;
+    struct store_mirror *mirror; /* of a synced store, or NULL */
+    uint64_t number;             /* by which the mirror knows it */
 };
 
 struct store_tables *store_tables_create(void);
@@ -36,6 +38,11 @@ int store_table_read_again(const struct store_table *t, uint64_t offset, size_t 
 bool store_block_is_expected(struct slice checksum, const uint8_t *block_end);
 /* The uncompressed data of a block, by its place as an index gives it. False: it cannot be read. */
 bool store_table_block(const struct store_table *t, struct slice place, struct buf *out);
+
+/* After a failed read: fetches the block from the mirror, if there is one, and has the table repaired in
+ * the background. `checksum` is as for store_block_is_expected(). */
+bool store_table_read_mirror(const struct store_table *t, uint64_t offset, size_t len,
+                             struct slice checksum, uint8_t *out);
 
 /* A table as ldb_reader.cc keeps it open. */
 struct store_file {

@@ -26,7 +26,7 @@ struct file {
 };
 
 struct name {
-    struct name *next;
+    const struct name *next;
     const char *text;
     struct file *file; /* NULL: a folder */
 };
@@ -182,6 +182,25 @@ static int end_call(int result)
     return result;
 }
 
+static void keep_name_of_log(struct file *f, char *path)
+{
+    char *slash = strrchr(path, '/');
+    const char *suffix = strrchr(slash, '.');
+    if (suffix == NULL || strcmp(suffix, ".log") != 0) {
+        return;
+    }
+    *slash = '\0';
+    struct folder *folder = folder_of(path);
+    for (const struct name *n = folder->durable; n != NULL; n = n->next) {
+        if (strcmp(n->text, slash + 1) == 0) {
+            return;
+        }
+    }
+    struct name *n = ARENA_NEW(disk.arena, struct name);
+    *n = (struct name){folder->durable, arena_printf(disk.arena, "%s", slash + 1), f};
+    folder->durable = n;
+}
+
 static int note_sync(int fd)
 {
     SCOPED_ARENA(a);
@@ -191,7 +210,9 @@ static int note_sync(int fd)
     bool is_known = fstat(fd, &info) == 0 && readlink(link, path, sizeof(path) - 1) > 0;
     ASSERT(is_known);
     if (!S_ISDIR(info.st_mode)) {
-        file_of(info.st_ino, AT_FDCWD, link)->durable = read_file(disk.arena, link);
+        struct file *f = file_of(info.st_ino, AT_FDCWD, link);
+        f->durable = read_file(disk.arena, link);
+        keep_name_of_log(f, path);
     } else if (disk.fails_root_sync && strcmp(path, disk.options.root) == 0) {
         disk.fails_root_sync = false;
         return EIO;

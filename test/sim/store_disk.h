@@ -4,6 +4,9 @@
  * The program is linked so that this file sees all syncs, renames and removals. A file's bytes are
  * durable up to its last sync, and a folder's names are those at its last sync. Before any of these calls,
  * the disk can save an *image*: a copy of the folder as a crash at that moment could leave it.
+ *
+ * The sync of a write-ahead log also makes its name durable. LevelDB relies on that, as Linux's file
+ * systems provide it.
  */
 #ifndef TEST_SIM_STORE_DISK_H
 #define TEST_SIM_STORE_DISK_H

@@ -7,6 +7,9 @@
  * readers that park across them. Meanwhile the disk saves images. Each must open, and each key must have a
  * value that it had at or after the last flush. The next round then goes on from one of the images.
  *
+ * A third of the seeds have a synced store, whose every write must survive. The mirror begins at the
+ * start or at some step. No power failure may be reported as damage, and a scrub must find none.
+ *
  * The store's threads are real, so a seed repeats the steps but not their interleaving with compactions.
  * With a planted bug, success means that some seed fails.
  */
@@ -14,12 +17,15 @@
 #include "store_disk.h"
 
 #include "base/buggify.h"
+#include "base/disk/damage.h"
 #include "base/disk/encryption.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/rng.h"
 #include "base/scoped.h"
+#include "base/store/mirror.h"
 #include "base/store/range.h"
+#include "base/store/scrub.h"
 #include "base/store/sizes.h"
 
 #include <ftw.h>
@@ -57,6 +63,7 @@ struct run {
     char key_file[TEXT_BYTES];
     struct rng rng, image_rng;
     unsigned operator_keys, round;
+    bool is_synced, is_mirrored;
     uint32_t writes;
     const char *dir;
     struct store *store;
@@ -97,10 +104,13 @@ static void open_store(struct run *r, bool must_exist)
     struct store_options o = {.write_buffer_bytes = 64 << 10,
                               .bloom = true,
                               .paranoid = true,
-                              .replayed = true,
+                              .synced = r->is_synced,
+                              .replayed = !r->is_synced,
                               .must_exist = must_exist};
+    o.mirror = r->is_mirrored ? arena_printf(a, "%s/" MIRROR_FOLDER "/state", r->dir) : NULL;
     require(r, encryption_open(r->dir, r->key_file));
     require(r, store_leveldb_open(arena_printf(a, "%s/state", r->dir), &o, &r->store));
+    require(r, encryption_scrub_keys(r->is_mirrored));
     store_set_whole_files_bytes(r->store, 16 << 10);
     store_set_sizes(r->store, &(struct store_sizes){.file_divisor = 256});
 }
@@ -163,8 +173,14 @@ static void close_store(struct run *r)
         conversion_destroy(r->conversion);
         r->conversion = NULL;
     }
+    require(r, store_scrub_logs(r->store));
     store_close(r->store);
     encryption_close();
+    SCOPED_ARENA(a);
+    struct damage *found = NULL;
+    if (damage_list(a, &found) > 0) {
+        require(r, status_new(CORRUPT, "\"%s\" counts as damaged: %s", found->path, found->what));
+    }
 }
 
 static void flush(struct run *r)
@@ -182,7 +198,8 @@ static void put(struct run *r, unsigned from, unsigned to)
         r->after[r->step].value[i] = r->writes;
         store_batch_put(b, KEY(i), slice_make(value, sizeof(value)));
     }
-    require(r, store_write(r->store, b, false));
+    require(r, store_write(r->store, b, r->is_synced));
+    r->durable = r->is_synced ? r->step : r->durable;
     store_batch_destroy(b);
 }
 
@@ -254,12 +271,23 @@ static void restart(struct run *r)
     open_store(r, true);
 }
 
+static void begin_mirror(struct run *r)
+{
+    r->is_mirrored = true;
+    require(r, encryption_scrub_keys(true));
+    require(r, stores_begin_mirrors(r->dir));
+}
+
 static void take_step(struct run *r)
 {
     unsigned from = (unsigned)rng_below(&r->rng, KEYS / 2);
     unsigned to = from + 1 + (unsigned)rng_below(&r->rng, KEYS - from);
     uint64_t draw = rng_below(&r->rng, 24);
-    if (draw < 6) {
+    if (!r->is_mirrored && rng_below(&r->rng, STEPS) == 0) {
+        begin_mirror(r);
+    }
+    /* A synced store neither deletes ranges nor ingests tables. */
+    if (draw < 6 || (r->is_synced && (draw < 12 || (draw >= 15 && draw < 17)))) {
         put(r, from, to);
     } else if (draw < 9) {
         delete_range(r, from, to);
@@ -354,6 +382,8 @@ static int run_seed(void *ctx)
     rng_seed(&r->image_rng, ~r->seed);
     r->dir = arena_printf(a, "%s/data", r->folder);
     (void)snprintf(r->key_file, sizeof(r->key_file), "%s/key_file", r->folder);
+    r->is_synced = r->seed % 3 == 0;
+    r->is_mirrored = r->seed % 2 == 0;
     add_operator_key(r);
     open_store(r, false);
     for (r->round = 0; r->round < ROUNDS; r->round++) {

@@ -707,6 +707,9 @@ def rot_cases(rot):
                 expect(files, f"no {kind} in {folder}: {os.listdir(folder)}")
                 for f in files:
                     damage(os.path.join(folder, f))
+                    copy = os.path.join(rot().data, "mirror", store, f.replace(".", "-") + ".copy")
+                    if os.path.exists(copy):
+                        os.unlink(copy)
                 note = rot().outcome()
                 if damage is zero and store == "state":
                     expect(note == "sound", "the Raft log has all that is gone")
@@ -734,6 +737,7 @@ def rot_cases(rot):
         def run():
             try:
                 shutil.rmtree(os.path.join(rot().data, store))
+                shutil.rmtree(os.path.join(rot().data, "mirror", store))
                 note = rot().outcome()
                 expect(note == "refused", f"a server without its {store} store starts")
                 return note

@@ -18,7 +18,8 @@ CREATE = "CREATE TABLE {} (a int PRIMARY KEY, t text) WITH (sharding = 'hash', s
 
 
 def stores(server):
-    return sorted(os.path.basename(path) for path in glob.glob(f"{server.data}/state.*"))
+    """A mirror that has outlived its store counts too."""
+    return sorted({os.path.basename(path) for folder in ("", "/mirror") for path in glob.glob(f"{server.data}{folder}/state.*")})
 
 
 def await_stores(server, *names):
@@ -88,6 +89,7 @@ def merge_and_lost_store(stack):
     await_that(lambda: server.metric("sherd_shard_local_moves_total") == 1, "the right half is on loop 1", PATIENCE)
     c.kill(1)
     os.rename(f"{server.data}/state.1", f"{server.dir}/aside")
+    os.rename(f"{server.data}/mirror/state.1", f"{server.dir}/mirror aside")
     server.refuses("state.1", "there is no store", seconds=PATIENCE)
     server.values["node.loops"] = 1
     server.refuses("state.1", "there is no store", seconds=PATIENCE)

@@ -5,6 +5,7 @@ Each refusal names the thing (file and line, port, path) and the remedy, ends wi
 in the directory as it was.
 """
 import os
+import pathlib
 import pwd
 import shutil
 import socket
@@ -164,17 +165,18 @@ def another_node():
         s.refuses(s.data, "belongs to node 1", "node 2", "hint")
 
 
+def identities(s):
+    return pathlib.Path(s.data, "identity"), pathlib.Path(s.data, "mirror", "identity.copy")
+
+
 def newer_format():
     with Server() as s:
         with_rows(s)
-        path = os.path.join(s.data, "identity")
-        with open(path) as f:
-            was = f.read()
-        with open(path, "w") as f:
-            f.write(was.replace("sherd-identity 4", "sherd-identity 9"))
+        was = identities(s)[0].read_text()
+        for path in identities(s):
+            path.write_text(was.replace("sherd-identity 4", "sherd-identity 9"))
         s.refuses(s.data, "format 9", "up to 5", "hint", "newer version")
-        with open(path, "w") as f:
-            f.write(was)
+        identities(s)[0].write_text(was)
         expect_rows(s)
 
 
@@ -182,15 +184,14 @@ def damaged_identity(damage):
     def run():
         with Server() as s:
             with_rows(s)
-            path = os.path.join(s.data, "identity")
-            with open(path, "rb") as f:
-                was = f.read()
-            with open(path, "wb") as f:
-                f.write(damage(was))
+            original, copy = identities(s)
+            was = original.read_bytes()
+            for path in original, copy:
+                path.unlink() if damage is None else path.write_bytes(damage(was))
             s.refuses(s.data, "identity", "hint")
-            with open(path, "wb") as f:
-                f.write(was)
+            copy.write_bytes(was)
             expect_rows(s)
+            expect(original.read_bytes() == copy.read_bytes(), "the identity is not repaired from its copy")
     return run
 
 
@@ -262,7 +263,7 @@ def stores_of_others(store):
         with Server() as s:
             with_rows(s)
             if unprivileged(s):
-                give(s, "log", "data", "data/identity")
+                give(s, "log", "data", "data/identity", "data/mirror", *pathlib.Path(s.data, "mirror").rglob("*"))
                 give(s, *[os.path.join("data/raft", f) for f in os.listdir(os.path.join(s.data, "raft"))])
                 give(s, "data/raft" if store == "state" else "data")
             else:
@@ -361,6 +362,7 @@ def main():
         ("directory: of another node", another_node),
         ("directory: of a newer format", newer_format),
         ("directory: identity cut short", damaged_identity(lambda b: b[:len(b) // 2])),
+        ("directory: identity missing", damaged_identity(None)),
         ("directory: identity empty", damaged_identity(lambda b: b"")),
         ("directory: identity with a bad line", damaged_identity(lambda b: b.replace(b"member", b"\xff\x00"))),
         ("directory: a bit of the nonce flipped", damaged_identity(flip_nonce)),

@@ -135,13 +135,15 @@ def refusals(s, key_id):
         write_keys(s, text)
         refuses_untouched(s, message)
     write_keys(s, f"\ufeff# the first key\r\n\r\n  {KEYS[0]}  # of May\r\n")
-    keys = pathlib.Path(s.data, "keys")
+    keys, copy = pathlib.Path(s.data, "keys"), pathlib.Path(s.data, "mirror", "keys.copy")
     whole = keys.read_bytes()
-    keys.write_bytes(whole[:-1])
+    for path in keys, copy:
+        path.write_bytes(whole[:-1])
     refuses_untouched(s, 'keys" is damaged')
-    keys.unlink()
+    for path in keys, copy:
+        path.unlink()
     refuses_untouched(s, "is encrypted, and its data key is not in")
-    keys.write_bytes(whole)
+    copy.write_bytes(whole)  # The next start restores the original.
 
 
 def conversion_and_rotation():

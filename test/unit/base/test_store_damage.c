@@ -1,14 +1,22 @@
 /*
  * Each file of a small store is damaged in each way, at offsets that cover all its fields. The store
  * must then be refused with its files unchanged, or show only right values. What a power failure
- * leaves must never be refused.
+ * leaves must never be refused. With a mirror, the store must have all keys as long as each part of a
+ * file is intact in one copy.
  */
+#include "base/disk/damage.h"
 #include "base/disk/encryption.h"
+#include "base/disk_sync.h"
 #include "base/log.h"
+#include "base/metrics.h"
 #include "base/scoped.h"
 #include "base/store/inspect.h"
+#include "base/store/mirror.h"
+#include "base/store/scrub.h"
 #include "base/store/sizes.h"
 
+#include <errno.h>
+#include <fcntl.h>
 #include <glob.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -17,6 +25,7 @@
 #include <string.h>
 #include <sys/param.h>
 #include <sys/stat.h>
+#include <sys/uio.h>
 #include <unistd.h>
 
 #include <cmocka.h>
@@ -37,13 +46,46 @@ struct image {
 
 static struct {
     struct arena *arena;
-    const char *top, *dir;
+    const char *top, *dir, *mirror;
+    bool is_mirrored;
     size_t header; /* of each file */
     struct store_options options;
     struct store *store;
     struct image good;
     size_t last_record; /* its offset in the log */
+    int bad_fd;         /* keeps the number of the following inode from being used again */
+    _Atomic ino_t bad_inode;
+    off_t bad_offset; /* in that file, which cannot be read there */
 } w;
+
+/* ---- unreadable sectors ---- */
+
+static bool meets_bad_sector(int fd, off_t at, size_t len)
+{
+    struct stat info;
+    bool is_bad = w.bad_inode != 0 && fstat(fd, &info) == 0 && info.st_ino == w.bad_inode &&
+                  at <= w.bad_offset && w.bad_offset < at + (off_t)len;
+    errno = EIO;
+    return is_bad;
+}
+
+/* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp,readability-identifier-naming) */
+ssize_t __real_pread(int fd, void *out, size_t len, off_t at);
+ssize_t __real_preadv2(int fd, const struct iovec *parts, int count, off_t at, int flags);
+ssize_t __wrap_pread(int fd, void *out, size_t len, off_t at);
+ssize_t __wrap_preadv2(int fd, const struct iovec *parts, int count, off_t at, int flags);
+
+ssize_t __wrap_pread(int fd, void *out, size_t len, off_t at)
+{
+    return meets_bad_sector(fd, at, len) ? -1 : __real_pread(fd, out, len, at);
+}
+
+ssize_t __wrap_preadv2(int fd, const struct iovec *parts, int count, off_t at, int flags)
+{
+    return meets_bad_sector(fd, at, parts->iov_len) ? -1
+                                                    : __real_preadv2(fd, parts, count, at, flags);
+}
+/* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp,readability-identifier-naming) */
 
 /* ---- files ---- */
 
@@ -51,7 +93,8 @@ static struct image read_image(struct arena *a)
 {
     struct image image = {0};
     glob_t found = {0};
-    (void)glob(arena_printf(a, "%s/[0CM]*", w.dir), 0, NULL, &found);
+    (void)glob(arena_printf(a, "%s/*", w.mirror), 0, NULL, &found);
+    (void)glob(arena_printf(a, "%s/[0CM]*", w.dir), GLOB_APPEND, NULL, &found);
     assert_true(found.gl_pathc <= FILES_MAX);
     for (; image.count < found.gl_pathc; image.count++) {
         static uint8_t bytes[1 << 18];
@@ -86,7 +129,7 @@ static void remove_all(const char *dir)
     globfree(&found);
 }
 
-/* The newest one whose name has that part. */
+/* The newest one whose name has that part, an original before a copy. */
 static const struct file *file_of(const struct image *image, const char *part)
 {
     const struct file *f = image->files + image->count;
@@ -114,6 +157,71 @@ static void cut(const struct file *f, size_t at)
     assert_int_equal(truncate(f->path, (off_t)at), 0);
 }
 
+static void spoil(const struct file *f, size_t at)
+{
+    struct stat info;
+    w.bad_fd = open(f->path, O_RDONLY | O_CLOEXEC);
+    ASSERT(w.bad_fd >= 0);
+    assert_int_equal(fstat(w.bad_fd, &info), 0);
+    w.bad_offset = (off_t)at;
+    w.bad_inode = info.st_ino;
+}
+
+static void replace_disk(void)
+{
+    if (w.bad_inode != 0) {
+        w.bad_inode = 0;
+        assert_int_equal(close(w.bad_fd), 0);
+    }
+}
+
+/* The first page of the content lands in the page of that offset. */
+static void misplace(const struct file *f, size_t at)
+{
+    at -= at % PAGE;
+    size_t len = MIN(PAGE, MIN(f->bytes.len - at, f->bytes.len - w.header));
+    write_at(f->path, "r+e", at, slice_make(f->bytes.data + w.header, len));
+}
+
+static void flip_one(const struct file *f, size_t at)
+{
+    flip(f, at, at);
+}
+
+static void (*const kinds[])(const struct file *f, size_t at) = {flip_one, zero, cut, spoil,
+                                                                 misplace};
+enum { KINDS = sizeof(kinds) / sizeof(kinds[0]) };
+
+static bool is_in(const struct file *f, const char *dir)
+{
+    return slice_has_prefix(slice_str(f->path), slice_str(dir));
+}
+
+static void put_back(const struct image *image, const char *dir)
+{
+    remove_all(dir);
+    for (const struct file *f = image->files; f < image->files + image->count; f++) {
+        if (is_in(f, dir)) {
+            write_at(f->path, "we", 0, f->bytes);
+        }
+    }
+}
+
+static int64_t findings(void)
+{
+    return metric_value(metric_counter("sherd_damaged_files_total", NULL,
+                                       "Files in which this node has found damage"));
+}
+
+static void expect_all_repaired(void)
+{
+    SCOPED_ARENA(a);
+    struct damage *all = NULL;
+    for (size_t count = damage_list(a, &all); count > 0; count--) {
+        assert_string_equal(all[count - 1].repaired_ms != 0 ? "" : all[count - 1].path, "");
+    }
+}
+
 /* ---- the store ---- */
 
 static void put(unsigned from, unsigned to, char letter, size_t bytes, bool sync)
@@ -132,8 +240,12 @@ static void put(unsigned from, unsigned to, char letter, size_t bytes, bool sync
 static void fill(bool is_synced, size_t last_value_bytes)
 {
     remove_all(w.dir);
-    w.options = (struct store_options){
-        .paranoid = true, .bloom = true, .synced = is_synced, .replayed = !is_synced};
+    remove_all(w.mirror);
+    w.options = (struct store_options){.paranoid = true,
+                                       .bloom = true,
+                                       .synced = is_synced,
+                                       .replayed = !is_synced,
+                                       .mirror = w.is_mirrored ? w.mirror : NULL};
     assert_null(store_leveldb_open(w.dir, &w.options, &w.store));
     for (const char *letter = "on"; *letter != '\0'; letter++) {
         put(0, KEYS, *letter, VALUE_BYTES, true);
@@ -180,6 +292,16 @@ static int read_keys(void)
     return scan(true);
 }
 
+/* One scrub repairs all that is left, so a second one finds nothing. */
+static void scrub(void)
+{
+    assert_null(store_scrub_logs(w.store));
+    int64_t before = findings();
+    assert_null(store_scrub_logs(w.store));
+    assert_int_equal(findings(), before);
+    expect_all_repaired();
+}
+
 /* Returns how many of the logged keys the store has, or one of the two failures. Restores the files. */
 static int outcome(void)
 {
@@ -197,12 +319,14 @@ static int outcome(void)
         }
     } else {
         result = read_keys();
+        if (w.is_mirrored) {
+            scrub();
+        }
         store_close(w.store);
     }
-    remove_all(w.dir);
-    for (size_t i = 0; i < w.good.count; i++) {
-        write_at(w.good.files[i].path, "we", 0, w.good.files[i].bytes);
-    }
+    replace_disk();
+    put_back(&w.good, w.dir);
+    put_back(&w.good, w.mirror);
     return result;
 }
 
@@ -317,6 +441,225 @@ static void a_damaged_table_uncovers_no_old_value(void **state)
     assert_int_equal(outcome(), UNREADABLE);
 }
 
+/* ---- cases with a mirror ---- */
+
+static int with_mirror(void **state)
+{
+    (void)state;
+    w.is_mirrored = true;
+    return 0;
+}
+
+static int without_mirror(void **state)
+{
+    (void)state;
+    w.is_mirrored = false;
+    return 0;
+}
+
+static bool has_two_copies(const struct file *f)
+{
+    const char *name = strrchr(f->path, '/');
+    return name[1] != '0' || (w.options.synced && strstr(name, ".dbtmp") == NULL);
+}
+
+/* Offsets in the header, in the first record or block, in each page, and in the last bytes. */
+static size_t next_offset(const struct file *f, size_t at)
+{
+    if (at < w.header) {
+        return at == 0 ? 30 : w.header;
+    }
+    size_t left = f->bytes.len - at;
+    if (at < w.header + 8) {
+        return at + 5;
+    }
+    return at + (left > 2 * PAGE ? 2 * PAGE - at % PAGE
+                 : left > 60     ? left - MAX(left / 8, 60)
+                                 : 19);
+}
+
+static void one_intact_copy_is_enough(void **state)
+{
+    (void)state;
+    for (int is_synced = 0; is_synced < 2; is_synced++) {
+        fill(is_synced, 40000);
+        for (const struct file *f = w.good.files; f < w.good.files + w.good.count; f++) {
+            if (!has_two_copies(f)) {
+                continue;
+            }
+            for (size_t at = 0; at < f->bytes.len; at = next_offset(f, at)) {
+                for (size_t kind = 0; kind < KINDS; kind++) {
+                    int64_t before = findings();
+                    kinds[kind](f, at);
+                    assert_int_equal(outcome(), LOGGED);
+                    assert_true(findings() > before || kinds[kind] != flip_one ||
+                                is_in(f, w.mirror));
+                }
+            }
+            assert_int_equal(remove(f->path), 0);
+            assert_int_equal(outcome(), LOGGED);
+        }
+    }
+}
+
+static void two_damaged_copies_complete_each_other(void **state)
+{
+    (void)state;
+    fill(true, 1);
+    static const char *const names[][2] = {
+        {".log", "-log"}, {"MANIFEST", ".copy"}, {".ldb", "-ldb"}};
+    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+        const struct file *f = file_of(&w.good, names[i][0]), *copy = file_of(&w.good, names[i][1]);
+        size_t early = w.header + 10, late = f->bytes.len - 60 + (i < 2 ? 55 : 0);
+        cut(f, late);
+        flip_one(copy, early);
+        assert_int_equal(outcome(), LOGGED);
+        cut(f, late);
+        flip_one(copy, late);
+        assert_int_equal(outcome(), REFUSED);
+    }
+}
+
+/* The table could be repaired, and must stay as it is. */
+static void a_refusal_repairs_nothing(void **state)
+{
+    (void)state;
+    fill(true, 1);
+    assert_int_equal(remove(file_of(&w.good, ".ldb")->path), 0);
+    flip_one(file_of(&w.good, ".log"), w.last_record);
+    cut(file_of(&w.good, "-log"), w.last_record);
+    assert_int_equal(outcome(), REFUSED);
+}
+
+static void a_power_failure_is_no_damage(void **state)
+{
+    (void)state;
+    fill(true, 40000);
+    const struct file *f = file_of(&w.good, ".log"), *copy = file_of(&w.good, "-log");
+    int64_t before = findings();
+    for (size_t at = 0; at + SECTOR < w.last_record; at += at < w.header ? PAGE / 2 : SECTOR) {
+        cut(copy, w.last_record);
+        zero(copy, at);
+        zero(f, w.last_record);
+        assert_int_equal(outcome(), LOGGED - 1);
+        cut(copy, at);
+        assert_int_equal(outcome(), LOGGED);
+    }
+    assert_int_equal(remove(copy->path), 0);
+    assert_int_equal(outcome(), LOGGED);
+    assert_int_equal(findings(), before);
+}
+
+static void a_lost_or_old_folder_is_restored(void **state)
+{
+    (void)state;
+    fill(true, 1);
+    struct image old = w.good;
+    assert_null(store_leveldb_open(w.dir, &w.options, &w.store));
+    put(KEYS + LOGGED, KEYS + LOGGED + 1, 'n', 1, true);
+    store_close(w.store);
+    w.good = read_image(w.arena);
+    for (const char **dir = (const char *[]){w.dir, w.mirror, NULL}; *dir != NULL; dir++) {
+        put_back(&old, *dir);
+        assert_int_equal(outcome(), LOGGED + 1);
+        remove_all(*dir);
+        assert_int_equal(rmdir(*dir), 0);
+        assert_int_equal(outcome(), LOGGED + 1);
+    }
+    for (const char **name = (const char *[]){"CURRENT", "MANIFEST", NULL}; *name != NULL; name++) {
+        put_back(&old, w.mirror);
+        assert_int_equal(remove(file_of(&w.good, *name)->path), 0);
+        assert_int_equal(outcome(), REFUSED);
+    }
+}
+
+static void a_replayed_store_may_lack_its_log_but_no_flush(void **state)
+{
+    (void)state;
+    fill(false, 1);
+    assert_int_equal(remove(file_of(&w.good, ".log")->path), 0);
+    assert_int_equal(outcome(), 0);
+    assert_null(store_leveldb_open(w.dir, &w.options, &w.store));
+    struct image old = read_image(w.arena);
+    put(0, 1, 'n', 1, true);
+    store_close(w.store);
+    w.good = read_image(w.arena);
+    const struct file *manifest = file_of(&old, "MANIFEST");
+    cut(manifest, manifest->bytes.len);
+    cut(file_of(&old, ".copy"), manifest->bytes.len);
+    assert_int_equal(outcome(), REFUSED);
+}
+
+static void a_store_with_peers_may_lack_a_table(void **state)
+{
+    (void)state;
+    fill(false, 1);
+    assert_int_equal(remove(file_of(&w.good, ".ldb")->path), 0);
+    w.options.makes_holes = true;
+    assert_true(status_consume(store_inspect(w.dir, &w.options)));
+    w.options.has_peers = true;
+    assert_null(store_inspect(w.dir, &w.options));
+}
+
+/* Each file in turn is damaged beside a store that is open, and that has got its mirror since. */
+static void a_running_store_is_repaired(void **state)
+{
+    (void)state;
+    w.is_mirrored = false;
+    fill(true, 1);
+    assert_null(store_leveldb_open(w.dir, &w.options, &w.store));
+    int64_t before = findings();
+    assert_null(stores_begin_mirrors(w.top));
+    scrub();
+    assert_int_equal(findings(), before);
+    for (size_t kind = 0; kind <= KINDS; kind++) {
+        static const char *const names[] = {".log",     "-log",  ".ldb",    "-ldb",
+                                            "MANIFEST", ".copy", "CURRENT", "CURRENT.copy"};
+        for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+            SCOPED_ARENA(a);
+            put(KEYS, KEYS + 1, 'n', VALUE_BYTES, true);
+            assert_null(store_flush(w.store));
+            store_compact(w.store, KEY(0), KEY(UINT8_MAX));
+            put(KEYS, KEYS + 1, 'n', VALUE_BYTES, true);
+            store_await_idle(w.store);
+            struct image now = read_image(a);
+            const struct file *f = file_of(&now, names[i]);
+            before = findings();
+            if (kind == KINDS) {
+                assert_int_equal(remove(f->path), 0);
+            } else if (kinds[kind] != misplace || f->bytes.len > w.header + PAGE) {
+                kinds[kind](f, kinds[kind] == misplace ? w.header + PAGE : w.header + 8);
+            } else {
+                continue;
+            }
+            assert_int_equal(read_keys(), LOGGED);
+            scrub();
+            assert_true(findings() > before);
+            replace_disk();
+        }
+    }
+    store_close(w.store);
+    remove_all(w.dir);
+    w.is_mirrored = true;
+    w.options.mirror = w.mirror;
+    assert_int_equal(outcome(), LOGGED);
+}
+
+/* These blocks have valid checksums at their new place. */
+static void a_misplaced_block_is_read_from_the_mirror(void **state)
+{
+    (void)state;
+    fill(true, 1);
+    const struct file *f = file_of(&w.good, ".ldb"), *old = f - 1;
+    while (strstr(old->path, ".ldb") == NULL) {
+        old--;
+    }
+    write_at(f->path, "r+e", 0, slice_make(old->bytes.data, (size_t)3 * PAGE));
+    assert_int_equal(outcome(), LOGGED);
+}
+
+#define MIRRORED(test) cmocka_unit_test_setup_teardown(test, with_mirror, without_mirror)
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -326,6 +669,15 @@ int main(void)
         cmocka_unit_test(an_unfinished_write_is_no_damage),
         cmocka_unit_test(the_log_of_a_replayed_store_is_dispensable),
         cmocka_unit_test(a_damaged_table_uncovers_no_old_value),
+        MIRRORED(one_intact_copy_is_enough),
+        MIRRORED(two_damaged_copies_complete_each_other),
+        MIRRORED(a_refusal_repairs_nothing),
+        MIRRORED(a_power_failure_is_no_damage),
+        MIRRORED(a_lost_or_old_folder_is_restored),
+        MIRRORED(a_replayed_store_may_lack_its_log_but_no_flush),
+        MIRRORED(a_store_with_peers_may_lack_a_table),
+        MIRRORED(a_running_store_is_repaired),
+        MIRRORED(a_misplaced_block_is_read_from_the_mirror),
     };
     SCOPED_ARENA(a);
     const char *temporary = getenv("TMPDIR");
@@ -334,6 +686,8 @@ int main(void)
         mkdtemp(arena_printf(a, "%s/sherd-test-XXXXXX", temporary != NULL ? temporary : "/tmp"));
     ASSERT(w.top != NULL);
     w.dir = arena_printf(a, "%s/state", w.top);
+    w.mirror = arena_printf(a, "%s/" MIRROR_FOLDER "/state", w.top);
+    disk_sync_turn_off();
     log_set_level(LOG_ERROR);
     umask(077);
     int failures = cmocka_run_group_tests_name("plain", tests, NULL, NULL);
@@ -346,6 +700,8 @@ int main(void)
     failures += cmocka_run_group_tests_name("encrypted", tests, NULL, NULL);
     encryption_close();
     remove_all(w.dir);
+    remove_all(w.mirror);
+    remove_all(arena_printf(a, "%s/" MIRROR_FOLDER, w.top));
     remove_all(w.top);
     return failures + (rmdir(w.top) != 0);
 }

@@ -31,6 +31,8 @@ void encryption_close(void);
  * none yet, this begins a new data key, and returns when the open stores write with it. The caller
  * must have a store of the directory open, which keeps other processes out. */
 struct status *encryption_rotate(void) STATUS_MUST_CHECK;
+/* small_file_scrub() for the file of the data keys (base/disk/small_file.h). For any thread. */
+struct status *encryption_scrub_keys(bool begins_mirror) STATUS_MUST_CHECK;
 /* The id of the operator's key that protects the data keys; 0: there are none. For any thread. */
 uint64_t encryption_key_id(void);
 

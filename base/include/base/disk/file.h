@@ -14,7 +14,12 @@
 
 struct disk_file;
 
+/* Whether the error says that a file is missing, damaged or unreadable. */
+bool disk_file_is_damage(int error);
+
 int disk_file_open(const char *path, struct disk_file **out);
+/* Its reads go past the page cache, where the file system allows that. */
+int disk_file_open_direct(const char *path, struct disk_file **out);
 /* Less than `len` is EBADMSG. */
 int disk_file_read(struct disk_file *f, uint64_t offset, size_t len, uint8_t *out);
 
