@@ -17,9 +17,9 @@
 #include "replication/homes.h"
 #include "shard/column_cache.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <ftw.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -75,21 +75,20 @@ static bool has_store(void *ctx, unsigned index)
            access(mirror_path(ctx, a, store_name(a, index)), F_OK) == 0;
 }
 
-/* A LevelDB directory has only plain files. One that is absent is fine. */
+static int remove_entry(const char *path, const struct stat *info, int kind, struct FTW *walk)
+{
+    (void)info;
+    (void)kind;
+    (void)walk;
+    return remove(path);
+}
+
+/* A store may have folders, such as that of its damaged files. One that is absent is fine. */
 static struct status *remove_directory(const char *path)
 {
-    DIR *dir = opendir(path);
-    if (dir == NULL) {
-        return errno == ENOENT ? NULL : file_error("open", path);
-    }
-    struct status *st = NULL;
-    for (const struct dirent *e = readdir(dir); e != NULL && st == NULL; e = readdir(dir)) {
-        if (e->d_name[0] != '.' && unlinkat(dirfd(dir), e->d_name, 0) != 0) {
-            st = file_error("empty", path);
-        }
-    }
-    closedir(dir);
-    return st == NULL && rmdir(path) != 0 ? file_error("remove", path) : st;
+    enum { OPEN_FOLDERS_MAX = 4 };
+    bool is_gone = nftw(path, remove_entry, OPEN_FOLDERS_MAX, FTW_DEPTH | FTW_PHYS) == 0;
+    return is_gone || errno == ENOENT ? NULL : file_error("remove", path);
 }
 
 /* It is renamed first, since a start would refuse a store of which some files are missing. */

@@ -137,7 +137,7 @@ int store_mirror_create_file(struct store_mirror *m, const char *name, unsigned 
     return error;
 }
 
-/* A copy that somebody has removed is left to the scrubber. */
+/* For a folder or a file. One that somebody has removed is left to the scrubber. */
 static int sync_if_present(const char *path)
 {
     return fs_sync_dir(path) || errno == ENOENT ? 0 : errno;
@@ -349,11 +349,13 @@ static void log_failure(struct status *st)
     }
 }
 
-static bool read_at(const char *path, uint64_t file_bytes, uint64_t offset, size_t len,
+/* A copy is never in the page cache, so an ordinary read would make disk_is_read() true. With
+ * `file_bytes`, the file must have that size. */
+static bool read_at(const char *path, int side, uint64_t file_bytes, uint64_t offset, size_t len,
                     uint8_t *out)
 {
     struct disk_file *f = NULL;
-    if (disk_file_open(path, &f) != 0) {
+    if ((side == STORE_MIRROR ? disk_file_open_direct : disk_file_open)(path, &f) != 0) {
         return false;
     }
     bool is_read = (file_bytes == 0 || disk_file_size(f) == file_bytes) &&
@@ -373,7 +375,7 @@ void store_mirror_check_table(struct store_mirror *m, uint64_t number)
         return;
     }
     for (int side = 0; side < STORE_SIDES; side++) {
-        is_read[side] = read_at(path_of(m, a, side, name), bytes, bytes - STORE_TABLE_TAIL,
+        is_read[side] = read_at(path_of(m, a, side, name), side, bytes, bytes - STORE_TABLE_TAIL,
                                 STORE_TABLE_TAIL, tails[side]);
     }
     if (!is_read[STORE_ORIGINAL] ||
@@ -410,7 +412,7 @@ bool store_table_read_mirror(const struct store_table *t, uint64_t offset, size_
     const char *name = store_file_name(a, STORE_FILE_TABLE, t->number);
     for (int side = 0; side < STORE_SIDES && len > CRC; side++) {
         const char *path = path_of(m, a, side, name);
-        if (read_at(path, 0, offset, len, out) &&
+        if (read_at(path, side, 0, offset, len, out) &&
             store_crc_holds(out, len - CRC, out + len - CRC) &&
             store_block_is_expected(checksum, out + len)) {
             return true;

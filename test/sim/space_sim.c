@@ -21,6 +21,7 @@
 #include "base/rng.h"
 #include "base/scoped.h"
 #include "base/store/all.h"
+#include "base/store/mirror.h"
 #include "base/store/range.h"
 #include "base/store/sizes.h"
 
@@ -222,12 +223,13 @@ static struct store *open_store(const struct run *r, const char *name, bool is_l
 {
     SCOPED_ARENA(a);
     struct store *s = NULL;
-    struct store_options o = {.write_buffer_bytes =
-                                  r->disk.size_bytes / MEMTABLES_PARTS / (r->store_count + 1),
-                              .bloom = !is_log,
-                              .paranoid = true,
-                              .synced = is_log,
-                              .replayed = !is_log};
+    struct store_options o = {
+        .write_buffer_bytes = r->disk.size_bytes / MEMTABLES_PARTS / (r->store_count + 1),
+        .bloom = !is_log,
+        .paranoid = true,
+        .synced = is_log,
+        .replayed = !is_log,
+        .mirror = arena_printf(a, "%s/data/" MIRROR_FOLDER "/%s", r->folder, name)};
     require(r, store_leveldb_open(arena_printf(a, "%s/data/%s", r->folder, name), &o, &s));
     store_set_sizes(s, &(struct store_sizes){.file_divisor = FILE_DIVISOR});
     return s;

@@ -6,6 +6,7 @@
  */
 #include "base/disk/damage.h"
 #include "base/disk/encryption.h"
+#include "base/disk/small_file.h"
 #include "base/disk_sync.h"
 #include "base/log.h"
 #include "base/metrics.h"
@@ -469,13 +470,11 @@ static size_t next_offset(const struct file *f, size_t at)
     if (at < w.header) {
         return at == 0 ? 30 : w.header;
     }
-    size_t left = f->bytes.len - at;
+    size_t left = f->bytes.len - at, step = (size_t)2 * PAGE;
     if (at < w.header + 8) {
         return at + 5;
     }
-    return at + (left > 2 * PAGE ? 2 * PAGE - at % PAGE
-                 : left > 60     ? left - MAX(left / 8, 60)
-                                 : 19);
+    return at + (left > step ? step - at % PAGE : left > 60 ? left - MAX(left / 8, 60) : 19);
 }
 
 static void one_intact_copy_is_enough(void **state)
@@ -658,6 +657,47 @@ static void a_misplaced_block_is_read_from_the_mirror(void **state)
     assert_int_equal(outcome(), LOGGED);
 }
 
+static uint64_t generation_of_digit(struct slice content)
+{
+    return content.len == 1 && content.data[0] > '0' && content.data[0] <= '9' ? content.data[0]
+                                                                               : 0;
+}
+
+static void a_small_file_comes_from_its_newer_valid_copy(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *texts[2]; /* of the original and the copy; NULL: it is missing */
+        int64_t findings;
+    } cases[] = {{{"2", "1"}, 0}, {{"2", NULL}, 0}, {{"2", "x"}, 1},
+                 {{"1", "2"}, 1}, {{NULL, "2"}, 1}, {{"x", "2"}, 1}};
+    SCOPED_ARENA(a);
+    struct small_file file = {.name = "small", .generation_of = generation_of_digit};
+    const char *paths[] = {arena_printf(a, "%s/small", w.top),
+                           arena_printf(a, "%s/" MIRROR_FOLDER "/small" MIRROR_SUFFIX, w.top)};
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        SCOPED_BUF(content);
+        bool exists = false;
+        int64_t before = findings();
+        for (int side = 0; side < 2; side++) {
+            if (cases[i].texts[side] != NULL) {
+                write_at(paths[side], "we", 0, slice_str(cases[i].texts[side]));
+            }
+        }
+        assert_null(small_file_open(&file, w.top, &content, &exists));
+        assert_true(exists && slice_eq(buf_slice(&content), slice_str("2")));
+        assert_null(small_file_scrub(&file, true));
+        assert_int_equal(findings() - before, cases[i].findings);
+        for (int round = 0; round < 2; round++) { /* The process still has the content. */
+            assert_null(small_file_scrub(&file, false));
+            assert_int_equal(remove(paths[0]), 0);
+            assert_int_equal(remove(paths[1]), 0);
+        }
+        assert_int_equal(findings() - before, cases[i].findings + 2);
+    }
+    small_file_close(&file);
+}
+
 #define MIRRORED(test) cmocka_unit_test_setup_teardown(test, with_mirror, without_mirror)
 
 int main(void)
@@ -678,6 +718,7 @@ int main(void)
         MIRRORED(a_store_with_peers_may_lack_a_table),
         MIRRORED(a_running_store_is_repaired),
         MIRRORED(a_misplaced_block_is_read_from_the_mirror),
+        MIRRORED(a_small_file_comes_from_its_newer_valid_copy),
     };
     SCOPED_ARENA(a);
     const char *temporary = getenv("TMPDIR");
