@@ -689,7 +689,7 @@ static void without_holes_a_scrub_only_reports(void **state)
     w.options.makes_holes = w.options.has_peers = false;
     flip(fill(), MIDDLE);
     size_t cached = store_cache_bytes(w.store);
-    scrub(3 * PAGE);
+    scrub((size_t)3 * PAGE);
     assert_int_equal(store_cache_bytes(w.store), cached);
     assert_null(store_reclaim(w.store));
     assert_int_equal(count_unrepaired(), 1);
@@ -739,7 +739,7 @@ static void overwrite(int fd, off_t at, off_t size, bool is_misplaced)
 {
     uint8_t page[PAGE] = {0};
     size_t len = (size_t)MIN(size - at, PAGE);
-    assert_true(!is_misplaced || pread(fd, page, len, below((int)size) / PAGE * PAGE) >= 0);
+    assert_true(!is_misplaced || pread(fd, page, len, (off_t)below((int)size) / PAGE * PAGE) >= 0);
     assert_int_equal(pwrite(fd, page, len, at), len);
 }
 
