@@ -432,7 +432,7 @@ char *ldb_open(const char *path, const ldb_options *o, ldb **out)
     auto db = std::make_unique<ldb>();
     db->env.env = o->env;
     db->env.inspection = o->inspection;
-    db->damage = std::make_unique<leveldb::Damage>(path, o->holes, o->has_peers, o->has_mirror);
+    db->damage = std::make_unique<leveldb::Damage>(path, o->holes, ldb_env_mirror(o->env), o->has_peers);
     db->env.damage = db->damage.get();
     db->cache.reset(ldb_cache_create(o->cache_bytes));
     leveldb::Options options;

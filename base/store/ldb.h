@@ -27,8 +27,7 @@ struct ldb_options {
     struct hole_list *holes;             /* must outlive it too */
     size_t write_buffer_bytes, cache_bytes;
     int open_files;
-    bool bloom, create, paranoid;
-    bool has_peers, has_mirror;
+    bool bloom, create, paranoid, has_peers;
 };
 
 char *ldb_open(const char *path, const struct ldb_options *o, struct ldb **out);

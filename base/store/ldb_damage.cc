@@ -41,7 +41,7 @@ bool ldb_is_damage(const Status &error)
 {
     return error.IsCorruption() ||
            (error.IsIOError() && (is_caused_by(error, EIO) || is_caused_by(error, ENOENT) ||
-                                  is_caused_by(error, EUCLEAN)));
+                                  is_caused_by(error, EUCLEAN) || is_caused_by(error, ENODATA)));
 }
 
 /* A status has its kind and perhaps a path before that. */
@@ -64,8 +64,8 @@ static std::set<uint64_t> files_with_holes(Slice record)
     return files;
 }
 
-Damage::Damage(std::string dir, hole_list *holes, bool has_peers, bool has_mirror)
-    : dir_(std::move(dir)), holes_(holes), has_peers_(has_peers), has_mirror_(has_mirror)
+Damage::Damage(std::string dir, hole_list *holes, store_mirror *mirror, bool has_peers)
+    : dir_(std::move(dir)), holes_(holes), mirror_(mirror), has_peers_(has_peers)
 {
 }
 
@@ -295,30 +295,11 @@ std::vector<FileMetaData> Damage::flawed_files()
     return flawed;
 }
 
-/* Deals with what the scrubber has found on the disk. The index is null unless a data block is
- * concerned. An open table has its other parts in memory, and a mirror may have any part. */
-Status Damage::found(const FileMetaData &file, const ldb_block *index, uint32_t block,
-                     const Status &error)
+void Damage::note_unmended(uint64_t file, const Status &error)
 {
-    if (!ldb_is_damage(error)) {
-        return error;
-    }
-    if (!hole_list_is_allowed(holes_)) {
-        if (has_mirror_ && is_readable(file, true)) {
-            note_flaw(file.number, error);
-        } else {
-            Guard lock(mutex_);
-            files_[file.number].is_unmended = true;
-            report(file.number, cause_of(error));
-        }
-    } else if (index != nullptr) {
-        lose(file.number, index, block, error);
-    } else if (is_readable(file, false)) {
-        note_flaw(file.number, error);
-    } else {
-        return Status::IOError(TableFileName(dir_, file.number), "it is damaged, and did not open");
-    }
-    return {};
+    Guard lock(mutex_);
+    files_[file].is_unmended = true;
+    report(file, cause_of(error));
 }
 
 /* ---- the folder of damaged files ---- */

@@ -32,6 +32,7 @@
 
 struct hole_list;
 struct ldb_block;
+struct store_mirror;
 struct store_scrub;
 
 namespace leveldb
@@ -45,7 +46,7 @@ class Damage
   public:
     static constexpr uint32_t WHOLE_FILE = UINT32_MAX; /* in place of the number of a block */
 
-    Damage(std::string dir, hole_list *holes, bool has_peers, bool has_mirror);
+    Damage(std::string dir, hole_list *holes, store_mirror *mirror, bool has_peers);
     /* `wake` is called when the reclaimer has work here, and at once if it has now. It may be null. */
     void set_waker(std::function<void()> wake);
 
@@ -114,17 +115,19 @@ class Damage
     std::string kept_path(uint64_t file) const;
     void report(uint64_t file, const std::string &what);
     void wake();
+    void note_unmended(uint64_t file, const Status &error);
 
     Status check_presence(const FileMetaData &file);
     Status check_part(const FileMetaData &file, store_scrub *pass, uint64_t *io_budget);
     Status check_frame(const FileMetaData &file, TableCheck *check);
     Status found(const FileMetaData &file, const ldb_block *index, uint32_t block,
                  const Status &error);
-    bool is_readable(const FileMetaData &file, bool with_blocks);
+    Status repair_from_mirror(uint64_t file, const Status &error);
 
     const std::string dir_;
     hole_list *const holes_;
-    const bool has_peers_, has_mirror_;
+    store_mirror *const mirror_;
+    const bool has_peers_;
     TableCache *tables_ = nullptr;
     std::atomic<bool> has_losses_{false}, has_lost_records_{false};
 

@@ -1,6 +1,6 @@
 /*
- * The part of ldb_damage.h that looks for damage. It opens each file anew, and reads it with O_DIRECT
- * where the file system has that, so that no cache answers for the disk and none is disturbed.
+ * The part of ldb_damage.h that looks for damage. It opens each file anew and reads past the page
+ * cache, so that no cache answers for the disk and none is disturbed.
  */
 #include "db/filename.h"
 #include "db/table_cache.h"
@@ -12,7 +12,6 @@
 
 #include <algorithm>
 #include <cstring>
-#include <fcntl.h>
 #include <leveldb/comparator.h>
 
 extern "C" {
@@ -20,6 +19,8 @@ extern "C" {
 #include "base/store/scrub.h"
 #include "ldb_block.h"
 #include "ldb_table.h"
+#include "store_hole_list.h"
+#include "store_mirror.h"
 }
 
 namespace leveldb
@@ -44,8 +45,8 @@ class TableCheck final : public RandomAccessFile
 
     Status open(uint64_t size)
     {
-        int error = disk_file_open(path_.c_str(), &file_);
-        error = error != 0 ? disk_file_open(path_.c_str(), &file_) : 0;
+        int error = disk_file_open_direct(path_.c_str(), &file_);
+        error = error != 0 ? disk_file_open_direct(path_.c_str(), &file_) : 0;
         size_ = size;
         if (error == 0 && (disk_file_size(file_) != size || size < Footer::kEncodedLength)) {
             return Status::Corruption(path_, "it has not the size that the manifest lists");
@@ -114,7 +115,7 @@ class TableCheck final : public RandomAccessFile
     }
 
   private:
-    static constexpr uint64_t PAGE = 4096, WINDOW_BYTES = 256 << 10;
+    static constexpr uint64_t WINDOW_BYTES = 256 << 10;
 
     template <class Try> static Status twice(Try attempt)
     {
@@ -149,49 +150,22 @@ class TableCheck final : public RandomAccessFile
         return s.ok() ? ReadBlock(this, ReadOptions(), handle, out) : s;
     }
 
-    /* A second try reads only the pages that it needs, because the error may lie beside them. */
+    /* A second try reads only what it needs, because the error may lie behind that. */
     Status fetch(uint64_t offset, size_t len, bool is_first_try, Slice *out) const
     {
-        if (!is_first_try || offset < start_ || offset + len > end_) {
-            uint64_t ahead = is_first_try ? offset + ahead_bytes_ : 0;
-            uint64_t end = (std::max(offset + len, ahead) + PAGE - 1) / PAGE * PAGE;
-            int error = fill(offset / PAGE * PAGE, std::min(end, size_));
+        if (!is_first_try || offset < start_ || offset + len > start_ + window_.size()) {
+            uint64_t ahead = is_first_try ? std::min(ahead_bytes_, size_ - offset) : 0;
+            window_.resize(std::max<uint64_t>(len, ahead));
+            start_ = offset;
+            *read_bytes_ += window_.size();
+            int error = disk_file_read(file_, offset, window_.size(), window_.data());
             if (error != 0) {
+                window_.clear();
                 return ldb_status_of(path_, error);
             }
         }
-        *out = theirs(slice_make(window() + (offset - start_), len));
+        *out = theirs(slice_make(window_.data() + (offset - start_), len));
         return {};
-    }
-
-    uint8_t *window() const
-    {
-        return memory_.data() + (PAGE - reinterpret_cast<uintptr_t>(memory_.data()) % PAGE);
-    }
-
-    /* O_DIRECT needs whole pages, which the end of the file may not have. */
-    int fill(uint64_t start, uint64_t end) const
-    {
-        memory_.resize(std::max<size_t>(memory_.size(), end - start + PAGE));
-        int fd = disk_file_fd(file_);
-        uint64_t direct_end = fcntl(fd, F_SETFL, O_DIRECT) == 0 ? end / PAGE * PAGE : start;
-        int error =
-            direct_end > start ? disk_file_read(file_, start, direct_end - start, window()) : 0;
-        if (error == EINVAL) { /* The device has larger blocks. */
-            direct_end = start;
-            error = 0;
-        }
-        if (error == 0 && direct_end < end) {
-            (void)fcntl(fd, F_SETFL, 0);
-            (void)posix_fadvise(fd, static_cast<off_t>(disk_file_start(file_) + direct_end),
-                                static_cast<off_t>(end - direct_end), POSIX_FADV_DONTNEED);
-            error = disk_file_read(file_, direct_end, end - direct_end,
-                                   window() + (direct_end - start));
-        }
-        *read_bytes_ += end - start;
-        start_ = start;
-        end_ = error == 0 ? end : start;
-        return error;
     }
 
     const std::string path_;
@@ -199,21 +173,51 @@ class TableCheck final : public RandomAccessFile
     disk_file *file_ = nullptr;
     uint64_t size_ = 0, ahead_bytes_ = 0;
     Footer footer_;
-    mutable std::vector<uint8_t> memory_;
-    mutable uint64_t start_ = 0, end_ = 0; /* of the window, in the file */
+    mutable std::vector<uint8_t> window_;
+    mutable uint64_t start_ = 0; /* of the window, in the file */
 };
 
-/* As the database reads it. In a store that makes holes, this loses the file if it does not open. */
-bool Damage::is_readable(const FileMetaData &file, bool with_blocks)
+/* Deals with an error that the disk has given. The index is null unless a data block is concerned. */
+Status Damage::found(const FileMetaData &file, const ldb_block *index, uint32_t block,
+                     const Status &error)
 {
-    ReadOptions once;
-    once.fill_cache = false;
-    std::unique_ptr<Iterator> entries(tables_->NewIterator(once, file.number, file.file_size));
-    if (with_blocks) {
-        for (entries->SeekToFirst(); entries->Valid(); entries->Next()) {
-        }
+    if (!ldb_is_damage(error)) {
+        return error;
     }
-    return entries->status().ok();
+    if (store_mirror_doubles(mirror_)) {
+        return repair_from_mirror(file.number, error);
+    }
+    if (!hole_list_is_allowed(holes_)) {
+        note_unmended(file.number, error);
+        return {};
+    }
+    if (index != nullptr) {
+        lose(file.number, index, block, error);
+        return {};
+    }
+    /* A table that is open has that part in memory. Any other is lost now, unless it opens. */
+    std::unique_ptr<Iterator> entries(
+        tables_->NewIterator(ReadOptions(), file.number, file.file_size));
+    if (entries->status().ok()) {
+        note_flaw(file.number, error);
+    }
+    return entries->status();
+}
+
+/* The mirror reports the damage and its repair. */
+Status Damage::repair_from_mirror(uint64_t file, const Status &error)
+{
+    status *st = store_mirror_repair_table(mirror_, file);
+    Status s;
+    if (st == nullptr) {
+        tables_->Evict(file); /* It has the former file open. */
+    } else if (st->code == STATUS_CORRUPT) {
+        note_unmended(file, error);
+    } else {
+        s = Status::IOError(st->message);
+    }
+    status_free(st);
+    return s;
 }
 
 Status Damage::check_presence(const FileMetaData &file)
@@ -256,7 +260,8 @@ Status Damage::check_part(const FileMetaData &file, store_scrub *pass, uint64_t 
         s = read.ok() ? read : found(file, index, block, read);
         if (s.ok()) {
             *io_budget -= std::min(*io_budget, handle.size() + kBlockTrailerSize);
-            block++;
+            /* The mirror has seen to the whole file. */
+            block = !read.ok() && store_mirror_doubles(mirror_) ? count : block + 1;
         }
     }
     if (s.ok()) {

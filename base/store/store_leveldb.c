@@ -184,7 +184,6 @@ static struct ldb_options options_of(const struct store_options *o)
         .create = !o->must_exist,
         .paranoid = o->paranoid,
         .has_peers = o->has_peers,
-        .has_mirror = o->mirror != NULL,
     };
 }
 

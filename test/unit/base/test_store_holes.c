@@ -66,19 +66,25 @@ static struct {
     int fd;              /* It keeps the inode from being used again. */
 } bad = {.fd = -1};
 
+static bool fails(int fd, uint64_t offset, size_t len)
+{
+    struct stat info;
+    return bad.failures > 0 && offset <= bad.offset && bad.offset < offset + len &&
+           fstat(fd, &info) == 0 && info.st_ino == bad.inode && bad.failures-- > 0;
+}
+
 /* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp): the linker's names. */
-int __real_disk_read(int fd, uint64_t offset, size_t len, uint8_t *out);
-int __wrap_disk_read(int fd, uint64_t offset, size_t len, uint8_t *out);
+__typeof__(disk_read) __real_disk_read, __wrap_disk_read;
+__typeof__(disk_read) __real_disk_read_direct, __wrap_disk_read_direct;
 
 int __wrap_disk_read(int fd, uint64_t offset, size_t len, uint8_t *out)
 {
-    struct stat info;
-    if (bad.failures > 0 && offset <= bad.offset && bad.offset < offset + len &&
-        fstat(fd, &info) == 0 && info.st_ino == bad.inode) {
-        bad.failures--;
-        return EIO;
-    }
-    return __real_disk_read(fd, offset, len, out);
+    return fails(fd, offset, len) ? EIO : __real_disk_read(fd, offset, len, out);
+}
+
+int __wrap_disk_read_direct(int fd, uint64_t offset, size_t len, uint8_t *out)
+{
+    return fails(fd, offset, len) ? EIO : __real_disk_read_direct(fd, offset, len, out);
 }
 /* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
 
@@ -297,7 +303,7 @@ static void write_keys(int from, int to, int stride, int deleted)
             store_batch_delete(b, KEY(i));
         }
     }
-    assert_null(store_write(w.store, b, false));
+    assert_null(store_write(w.store, b, w.options.synced));
     store_batch_destroy(b);
 }
 
@@ -733,6 +739,24 @@ static void a_reader_races_with_damage_and_patches(void **state)
     }
 }
 
+static void a_scrub_repairs_a_table_from_its_mirror(void **state)
+{
+    (void)state;
+    w.options = (struct store_options){
+        .synced = true, .paranoid = true, .mirror = arena_printf(w.arena, "%s.mirror", w.dir)};
+    const char *table = fill();
+    flip(table, MIDDLE);
+    scrub(PAGE);
+    assert_int_equal(count_unrepaired(), 0);
+    close_store();
+    remove_files(".mirror/*");
+    remove_files(".mirror");
+    w.options.mirror = NULL;
+    open_store();
+    assert_string_equal(newest_table(), table);
+    expect_healthy();
+}
+
 /* ---- random histories ---- */
 
 static void overwrite(int fd, off_t at, off_t size, bool is_misplaced)
@@ -921,6 +945,7 @@ int main(void)
         CASE(a_lost_record_makes_a_hole_of_all),
         CASE(without_holes_a_scrub_only_reports),
         CASE(a_reader_races_with_damage_and_patches),
+        CASE(a_scrub_repairs_a_table_from_its_mirror),
         CASE(random_histories_on_disk),
         CASE(random_histories_in_memory),
     };
