@@ -54,7 +54,7 @@ static struct {
     uint32_t writes;
     struct rng rng;
     atomic_uint found;
-    atomic_bool is_racing; /* Another thread may close a hole at any time. */
+    bool is_racing; /* Another thread may close a hole at any time. */
 } w;
 
 /* ---- a sector that cannot be read ---- */
@@ -705,15 +705,15 @@ static void without_holes_a_scrub_only_reports(void **state)
     heal();
 }
 
-static void *read_while_racing(void *unused)
+static void *read_until(void *is_over)
 {
-    for (int i = 0; w.is_racing; i++) {
+    for (int i = 0; !*(atomic_bool *)is_over; i++) {
         assert_true(scan(&w.now, 0, 300, i % 2 == 0));
         (void)(i % 3 == 0   ? walk(0, KEYS)
                : i % 3 == 1 ? get_many(0, KEYS)
                             : scan(&w.now, 0, KEYS, i % 2 == 0));
     }
-    return unused;
+    return NULL;
 }
 
 /* The reader may be in any move when the hole appears, when its block goes, and when it is patched. */
@@ -724,8 +724,9 @@ static void a_reader_races_with_damage_and_patches(void **state)
         set_up(state);
         const char *table = fill();
         pthread_t reader;
+        atomic_bool is_over = false;
         w.is_racing = true;
-        assert_int_equal(pthread_create(&reader, NULL, read_while_racing, NULL), 0);
+        assert_int_equal(pthread_create(&reader, NULL, read_until, &is_over), 0);
         flip(table, MIDDLE);
         scrub(SIZE_MAX);
         if (round % 2 == 0) {
@@ -733,8 +734,9 @@ static void a_reader_races_with_damage_and_patches(void **state)
         }
         patch(KEY(100), KEY(KEYS));
         assert_null(store_sync_patches(w.store));
-        w.is_racing = false;
+        is_over = true;
         assert_int_equal(pthread_join(reader, NULL), 0);
+        w.is_racing = false;
         expect_healthy();
     }
 }
