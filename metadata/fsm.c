@@ -27,6 +27,7 @@
 #include "base/turn.h"
 #include "gc_holds.h"
 #include "keys.h"
+#include "replication/damage.h"
 #include "rights_history.h"
 #include "metadata/uncataloged.h"
 #include "metadata/key_kinds.h"
@@ -710,7 +711,7 @@ static void fsm_role_changed(struct group_fsm *base, enum group_role role, uint6
 static void fsm_reloaded(struct group_fsm *base)
 {
     struct meta_fsm *fsm = from_base(base);
-    struct status *st = meta_fsm_load(fsm);
+    struct status *st = group_fsm_excuse_hole(base, meta_fsm_load(fsm));
     if (st != NULL) {
         fatal("metadata group, state received from the leader: %s", st->message);
     }
@@ -845,6 +846,7 @@ struct status *meta_fsm_load(struct meta_fsm *fsm)
     memset(fsm->requests, 0, sizeof(*fsm->requests) * META_REQUESTS_MAX);
     struct status *st = NULL;
     struct store_iter *it = store_iter_create(fsm->state, NULL);
+    store_iter_end_at(it, slice_str("n"));
     for (store_iter_seek(it, slice_str("m")); st == NULL && store_iter_valid(it);
          store_iter_next(it)) {
         struct slice key = store_iter_key(it);
@@ -854,7 +856,9 @@ struct status *meta_fsm_load(struct meta_fsm *fsm)
         st = load_one(fsm, key, store_iter_value(it));
     }
     st = store_iter_close(it, st);
-    omap_scan(&fsm->staged, slice_str(""), redo_segment, fsm);
+    if (st == NULL) {
+        omap_scan(&fsm->staged, slice_str(""), redo_segment, fsm);
+    }
     ring_clear(fsm);
     fsm->shard_generation++;
     fsm->job_generation++;

@@ -24,6 +24,7 @@
 #include "server_impl.h"
 #include "timestamps/oracle_share.h"
 
+#include "replication/damage.h"
 #include "base/buggify.h"
 #include "base/check.h"
 #include "base/log.h"
@@ -631,7 +632,7 @@ struct status *meta_server_start(struct fiber *f, const struct meta_server_optio
     s->fsm.on_entry = meta_checksum_after_entry;
     s->fsm.on_applied = on_applied;
     s->fsm.on_reloaded = on_reloaded;
-    struct status *st = meta_fsm_load_on(f, &s->fsm);
+    struct status *st = group_fsm_excuse_hole(&s->fsm.base, meta_fsm_load_on(f, &s->fsm));
     if (st == NULL) {
         st = group_open(f, options->host, META_GROUP_ID, &s->fsm.base, &s->group);
     }

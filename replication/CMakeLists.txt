@@ -1,6 +1,7 @@
 sherd_library(replication
   SOURCES
     checkpoint.c
+    damage.c
     deliver.c
     directory.c
     disks.c

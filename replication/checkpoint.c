@@ -22,6 +22,7 @@
  *
  * A crash anywhere leaves the earlier checkpoint and the whole log behind it.
  */
+#include "damage.h"
 #include "rules.h"
 
 #include "base/disk/space.h"
@@ -92,7 +93,7 @@ bool checkpoint_before_rest(struct group *g)
 bool checkpoint_is_due(struct group *g)
 {
     if (g->checkpoint.step != CHECKPOINT_IDLE || g->is_closing || g->install_in != NULL ||
-        g->raft.last_applied < g->kept_index) {
+        g->raft.last_applied < g->kept_index || g->fsm->lacks_state) {
         return false;
     }
     const struct group_host *h = g->host;
@@ -158,6 +159,9 @@ unsigned checkpoint_trailing(const struct group *g)
         uint64_t needed = g->applied_index - installing + 1;
         bool fits = needed < affordable(g->host, INSTALL_TRAILING_BYTES_MAX) / entry_bytes;
         n = fits && needed > n ? needed : n;
+    }
+    if (damage_keeps_logs(g->host, affordable(g->host, INSTALL_TRAILING_BYTES_MAX))) {
+        n = count > n ? count : n;
     }
     n = rule_trailing(n);
     return n > UINT32_MAX ? UINT32_MAX : (unsigned)n;
@@ -411,8 +415,8 @@ static void nudge_done(struct raft_barrier *b, int status)
 
 void checkpoint_nudge(struct group *g)
 {
-    if (!g->checkpoint_wanted || g->checkpoint.step != CHECKPOINT_IDLE || !group_is_leader(g) ||
-        !g->is_ready || g->raft.last_applied < raft_log_last(&g->raft)) {
+    if (!g->checkpoint_wanted || g->checkpoint.step != CHECKPOINT_IDLE || !group_is_serving(g) ||
+        g->raft.last_applied < raft_log_last(&g->raft)) {
         return;
     }
     struct raft_barrier *b = MEM_NEW(struct raft_barrier);

@@ -7,6 +7,7 @@
  * (rule 5); rewriting; the call; group_after().
  */
 #include "base/log.h"
+#include "damage.h"
 #include "rules.h"
 #include "siblings.h"
 #include "stall.h"
@@ -275,7 +276,7 @@ static void deliver_vote_result(struct group *g, uint64_t node_id, const struct 
 
 static void deliver_timeout_now(struct group *g, uint64_t node_id, const struct wire_message *m)
 {
-    if (rule_drop_timeout_now(g)) {
+    if (rule_drop_timeout_now(g) || g->fsm->lacks_state) {
         return;
     }
     struct raft_message rm = {.type = RAFT_IO_TIMEOUT_NOW};
@@ -332,7 +333,11 @@ void deliver(struct group *g, uint64_t from_node, const struct wire_message *m)
         install_chunk(g, from_node, m);
         break;
     case WIRE_INSTALL_ACK:
-        install_ack(g, m);
+        if (m->install_ack.verdict == WIRE_INSTALL_WANTED) {
+            damage_state_wanted(g, from_node, m);
+        } else {
+            install_ack(g, m);
+        }
         break;
     case WIRE_BEAT:
     case WIRE_BEHIND:
@@ -459,6 +464,7 @@ void group_tick(struct group *g)
     if (g->state != GROUP_RUNNING) {
         return;
     }
+    damage_tick_group(g);
     early_tick(g);
     if (rule_no_tick(g) || lease_forbids_tick(g)) {
         expire_transfer(g);

@@ -8,13 +8,16 @@
  * Checksum: XXH3 over the running checksum, the index and the data of each applied entry. A
  * checkpoint stores it with its index, so it survives the log.
  */
+#include "damage.h"
 #include "directory.h"
+#include "replication/damage.h"
 #include "replication/pace.h"
 #include "rules.h"
 #include "siblings.h"
 
 #include "base/buggify.h"
 #include "base/log.h"
+#include "base/store/holes.h"
 
 #include <stdio.h>
 #include <xxhash.h>
@@ -104,15 +107,24 @@ static void apply_chunk(struct group *g, const struct applied_entry *from, size_
         h->entries[0] = h->entries[1];
         h->entries[1] = swap;
     }
+    if (g->fsm->lacks_state) {
+        g->applied_index = from[count - 1].index;
+        return;
+    }
     store_batch_clear(h->batch);
     g->fsm->apply(g->fsm, h->entries, count, h->batch);
+    struct status *st = g->fsm->failed;
+    g->fsm->failed = NULL;
+    if (store_is_hole_error(st)) {
+        list_splice_back(&done, &g->inflight);
+        list_splice_back(&g->inflight, &done);
+        st = damage_excuse(g, st);
+    }
     g->applied_index = from[count - 1].index;
     host_applied_key(key, &key_len, g->id);
     set_u64(value, g->applied_index);
     store_batch_put(h->batch, slice_make(key, key_len), slice_make(value, sizeof value));
-    struct status *st = g->fsm->failed;
-    g->fsm->failed = NULL;
-    if (st == NULL) {
+    if (st == NULL) { /* also after a hole: the entries before it may have made the half of a split */
         st = store_write(h->opt.state, h->batch, false);
     }
     if (st != NULL) {
@@ -228,12 +240,12 @@ static bool release_held_result(struct group *g)
     return false;
 }
 
-static void report_role(struct group *g)
+void group_report_role(struct group *g)
 {
     enum group_role role = GROUP_FOLLOWER;
     uint64_t term = g->raft.current_term;
     if (g->raft.state == RAFT_LEADER) {
-        role = g->is_ready ? GROUP_LEADER_READY : GROUP_LEADER;
+        role = g->is_ready && !g->fsm->lacks_state ? GROUP_LEADER_READY : GROUP_LEADER;
     } else if (g->raft.state == RAFT_CANDIDATE) {
         role = GROUP_CANDIDATE;
     }
@@ -308,7 +320,7 @@ void group_after(struct group *g)
         return;
     }
     checkpoint_applied(g);
-    report_role(g);
+    group_report_role(g);
     report_configuration(g);
     readers_check(g);
 }
@@ -772,12 +784,16 @@ static struct status *open_image(struct fiber *f, struct group *g)
     }
     if (g->image.has_mark) {
         TRY(install_recover(f, g));     /* reads the image again */
+        g->fsm->lacks_state = false;
         if (g->fsm->reloaded != NULL) { /* it has read a state that was in pieces */
             g->fsm->reloaded(g->fsm);
         }
     }
     TRY(install_clean(f, g));
-    TRY(read_applied(g));
+    TRY(group_fsm_excuse_hole(g->fsm, read_applied(g)));
+    if (g->fsm->lacks_state) {
+        return NULL;
+    }
     if (g->image.has_snapshot && g->stored_applied < g->image.snapshot.index) {
         struct status *st = status_new(
             CORRUPT,
@@ -813,12 +829,14 @@ struct status *group_open(struct fiber *f, struct group_host *h, uint64_t group_
     struct group *g = group_new(h, group_id, fsm);
     host_add(h, g);
     struct status *st = open_image(f, g);
+    bool must_bump = st == NULL && take_image(g);
+    st = st != NULL ? st : damage_open(g);
     if (st != NULL) {
         host_remove(h, g);
         group_free(g);
         return st;
     }
-    if (take_image(g)) {
+    if (must_bump) {
         struct op_wait bump = {.op = {.kind = LOG_META, .group = g->id}};
         bump.op.term = g->meta_term = ++g->image.term;
         bump.op.vote = g->meta_vote = g->image.vote = 0;
@@ -930,7 +948,7 @@ bool group_is_replacing(const struct group *g)
 
 uint64_t group_applied_index(const struct group *g)
 {
-    return g->applied_index;
+    return g->fsm->lacks_state ? g->damage.applied_index : g->applied_index;
 }
 
 uint64_t group_commit_index(const struct group *g)

@@ -129,6 +129,7 @@ struct follower {
     uint64_t acked_ns; /* when that rose */
     uint64_t promised_ns; /* until then it helps no other leader: leases */
     uint64_t pong;     /* newest ping that it answered: read barriers */
+    uint64_t lacks_state_until_ns, next_offer_ns; /* damage.c */
 };
 
 struct held_result {
@@ -221,6 +222,11 @@ struct group {
     uint64_t conf_reported; /* index of the newest configuration reported as committed */
     struct applied_entry *to_apply;
     size_t to_apply_count, to_apply_capacity;
+    struct { /* damage.c */
+        uint64_t session;       /* of the snapshot that it asks for; 0 unless it lacks its state */
+        uint64_t applied_index; /* when it lost that */
+        uint64_t exact_index, exact_term;
+    } damage;
 
     /* role */
     enum group_role role;
@@ -350,6 +356,14 @@ struct group_host {
         struct space_news *news;    /* or NULL */
         uint64_t installs_from_ns;  /* after a snapshot that did not fit */
     } space;
+    struct { /* damage.c */
+        bool has_allowed_holes;
+        bool (*is_busy)(void *ctx);
+        void *ctx;
+        struct job sync_job;
+        struct status *sync_result;
+        uint64_t next_sync_ns;
+    } damage;
     struct group_probe probe;
     /* The simulator makes these small, so that what is rare becomes common. */
     unsigned envelope_items_max; /* 1 lets messages overtake each other; 0 = no limit */
@@ -394,6 +408,11 @@ uint64_t raft_log_term(const struct raft *r, uint64_t index);
 static inline bool group_is_leader(const struct group *g)
 {
     return g->state == GROUP_RUNNING && g->raft.state == RAFT_LEADER;
+}
+/* A leader that may propose and read. */
+static inline bool group_is_serving(const struct group *g)
+{
+    return group_is_leader(g) && g->is_ready && !g->fsm->lacks_state;
 }
 static inline bool raft_is_voter(const struct raft *r, uint64_t replica_id)
 {
@@ -448,6 +467,7 @@ void host_applied_key(uint8_t out[24], size_t *out_len, uint64_t group_id);
 struct status *host_run_op(struct fiber *f, struct group_host *h,
                            struct log_op op) STATUS_MUST_CHECK;
 void group_after(struct group *g);
+void group_report_role(struct group *g);
 /* No ticks and no messages from here on; when all writes are back, group_drained() goes on. */
 void group_freeze(struct group *g);
 void group_drained(struct group *g);
@@ -575,8 +595,8 @@ void checkpoint_flush_run(struct job *j);
 void install_get(struct group *g, struct raft_io_snapshot_get *request, raft_io_snapshot_get_cb cb);
 void install_offer(struct group *g, uint64_t node_id, uint64_t replica_id,
                    const struct raft_install_snapshot *m);
-/* As if the library had decided that the replica needs a snapshot. */
-void install_offer_unasked(struct group *g, uint64_t node_id, uint64_t replica_id);
+/* As if the library had decided that the replica needs a snapshot. With session 0, one is drawn. */
+void install_offer_unasked(struct group *g, uint64_t node_id, uint64_t replica_id, uint64_t session);
 void install_run_gets(struct group *g);
 void install_ack(struct group *g, const struct wire_message *m);
 void install_send_tick(struct group *g);

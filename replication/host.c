@@ -9,6 +9,7 @@
  *
  * One timer ticks the groups that are awake. Those that sleep (quiesce.c) are not visited.
  */
+#include "damage.h"
 #include "directory.h"
 #include "disks.h"
 #include "group_impl.h"
@@ -517,6 +518,7 @@ static void host_tick(struct timer *t)
     metric_set_share(h->m_asleep, &h->asleep_share, (int64_t)h->asleep.count);
     siblings_tick(h);
     checkpoint_tick(h);
+    damage_tick_host(h);
     pressure_tick(h);
     promises_tick(&h->opt, &h->promises);
     send_beats(h);

@@ -11,7 +11,8 @@
  *   READY      waits until no append and no checkpoint is in flight (rule 19), then freezes
  *   MARKING    a durable mark with the new snapshot: from here on a crash starts again at REPLACING
  *   REPLACING  live ranges are wiped, tables are ingested, staging is copied, the store is flushed
- *   INSTALLING log and snapshot record are replaced and the mark goes, in one log operation
+ *   INSTALLING log and snapshot record are replaced and the mark goes, in one log operation. If the log
+ *              has the snapshot's last entry (damage.c), the entries behind that one stay
  *   CLEANING   staging goes; then the replica is loaded again and a success is sent in R's name
  *
  * Up to READY everything can be dropped at any time (another session, another term, a close); from
@@ -24,6 +25,8 @@
 #include "base/disk/space.h"
 #include "base/log.h"
 #include "base/scoped.h"
+#include "base/store/holes.h"
+#include "damage.h"
 #include "intake.h"
 
 #define STAGING_PREFIX 10
@@ -128,7 +131,7 @@ static struct status *wipe_range(const struct target *t, struct slice start, str
     }
     st = store_iter_close(it, st);
     store_batch_destroy(batch);
-    return st;
+    return intake_delete_if_damaged(s, start, end, st);
 }
 
 static struct status *wipe_staging(const struct target *t)
@@ -255,9 +258,12 @@ static struct status *replace_state(const struct target *t, struct slice ranges,
     TRY(wipe_pairs(t, ranges));
     TRY(ingest_tables(t));
     TRY(copy_staging(t->store, t->group_id));
-    uint8_t key[24];
+    uint8_t key[24] = {0};
     size_t key_len;
     host_applied_key(key, &key_len, t->group_id);
+    if (store_has_hole(t->store, slice_make(key, key_len), slice_make(key, key_len + 1))) {
+        TRY(store_delete_range(t->store, slice_make(key, key_len), slice_make(key, key_len + 1)));
+    }
     TRY(put_number(t->store, slice_make(key, key_len), index));
     TRY(store_flush(t->store));
     return bug_on(BUG_INSTALL_REMOVE_EARLY) ? store_stage_remove(t->store, t->group_id) : NULL;
@@ -393,9 +399,12 @@ static void answer_progress(struct install_recv *r)
     answer(r->g, r->node_id, r->from, r->session, r->written, WIRE_INSTALL_CONTINUE);
 }
 
-static bool is_covered(const struct group *g, uint64_t index, uint64_t term)
+static bool is_covered(const struct group *g, uint64_t session, uint64_t index, uint64_t term)
 {
     const struct raft *r = &g->raft;
+    if (damage_wants_session(g, session)) {
+        return index < r->log.snapshot.last_index;
+    }
     return raft_log_term(r, index) == term || r->log.snapshot.last_index >= index ||
            r->commit_index >= index;
 }
@@ -432,7 +441,7 @@ void install_begin(struct group *g, uint64_t node_id, const struct wire_message 
         answer(g, node_id, m->from, b->session, 0, WIRE_INSTALL_REFUSED);
         return;
     }
-    bool covered = is_covered(g, b->index, b->last_term);
+    bool covered = is_covered(g, b->session, b->index, b->last_term);
     uint64_t prev_index = b->index;
     uint64_t prev_term = b->last_term;
     if (covered && raft_log_term(raft, b->index) != b->last_term) {
@@ -571,7 +580,7 @@ static void try_replace(struct install_recv *r)
     const struct raft *raft = &g->raft;
     if (g->state != GROUP_RUNNING || raft->state != RAFT_FOLLOWER ||
         raft->current_term != r->term || raft->follower_state.current_leader.id != r->from ||
-        is_covered(g, r->snapshot.index, r->snapshot.term)) {
+        is_covered(g, r->session, r->snapshot.index, r->snapshot.term)) {
         answer(g, r->node_id, r->from, r->session, 0, WIRE_INSTALL_REFUSED);
         install_recv_stop(g);
         return;
@@ -630,9 +639,7 @@ static void finish(struct install_recv *r)
     LOGI("raft", "group %llu: the snapshot at entry %llu is installed", (unsigned long long)g->id,
          (unsigned long long)r->snapshot.index);
     session_free(r);
-    if (g->fsm->reloaded != NULL) {
-        g->fsm->reloaded(g->fsm);
-    }
+    damage_reload(g, g->install_result.term);
     g->wants_reload = true;
     group_drained(g);
 }
@@ -674,7 +681,10 @@ static void go_on(struct install_recv *r)
         r->step = INSTALLING;
         submit_op(r, LOG_INSTALL);
         r->op.index = g->first_index;
-        r->op.last = g->next_index - 1;
+        r->op.last = raft_log_term(&g->raft, r->snapshot.index) == r->snapshot.term &&
+                             !bug_on(BUG_INSTALL_DROPS_ENTRIES)
+                         ? r->snapshot.index
+                         : g->next_index - 1;
         log_store_submit(g->host->log, &r->op);
         break;
     case INSTALLING:
@@ -801,7 +811,11 @@ struct status *install_recover(struct fiber *f, struct group *g)
     struct log_snapshot snapshot = image->mark;
     install.op.snapshot = &snapshot;
     install.op.index = image->first_index;
-    install.op.last = image->first_index + image->count - 1;
+    uint64_t last = image->first_index + image->count - 1;
+    bool is_in_log = snapshot.index < image->first_index ||
+                     (snapshot.index <= last &&
+                      image->entries[snapshot.index - image->first_index].term == snapshot.term);
+    install.op.last = is_in_log && !bug_on(BUG_INSTALL_DROPS_ENTRIES) ? snapshot.index : last;
     recover_run(f, g, &install);
     log_image_deinit(image);
     struct recover_wait load = {.op = {.kind = LOG_LOAD, .image = image}};

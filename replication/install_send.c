@@ -108,12 +108,17 @@ static struct raft_snapshot *snapshot_now(struct group *g)
     return s;
 }
 
+static bool withholds_state(const struct group *g)
+{
+    return g->fsm->withholds_state || g->fsm->lacks_state;
+}
+
 void install_run_gets(struct group *g)
 {
     struct list *item;
     bool any = false;
     /* They wait: after a refusal the library would not ask again. */
-    while (g->state == GROUP_RUNNING && !g->fsm->withholds_state &&
+    while (g->state == GROUP_RUNNING && !withholds_state(g) &&
            (item = list_pop_front(&g->gets)) != NULL) {
         struct install_request *r = LIST_ITEM(item, struct install_request, link);
         struct raft_snapshot *s = snapshot_now(g);
@@ -235,22 +240,30 @@ static void send_chunk(struct install_send *s, const struct sent_chunk *c)
     host_post_bulk(s->host, s->node_id, &m);
 }
 
-void install_offer(struct group *g, uint64_t node_id, uint64_t replica_id,
-                   const struct raft_install_snapshot *m)
+static bool is_under_way(const struct group *g, uint64_t replica_id)
 {
-    struct group_host *h = g->host;
     LIST_FOREACH(it, &g->installs_out)
     {
         if (LIST_ITEM(it, struct install_send, link)->replica_id == replica_id) {
-            return; /* under way */
+            return true;
         }
+    }
+    return false;
+}
+
+static void offer(struct group *g, uint64_t node_id, uint64_t replica_id,
+                  const struct raft_install_snapshot *m, uint64_t session)
+{
+    struct group_host *h = g->host;
+    if (is_under_way(g, replica_id)) {
+        return;
     }
     struct install_send *s = MEM_NEW(struct install_send);
     s->g = g;
     s->host = h;
     s->replica_id = replica_id;
     s->node_id = node_id;
-    s->session = loop_random(h->loop);
+    s->session = session != 0 ? session : loop_random(h->loop);
     s->term = g->raft.current_term;
     s->snapshot.index = m->last_index;
     s->snapshot.term = m->last_term;
@@ -277,10 +290,16 @@ void install_offer(struct group *g, uint64_t node_id, uint64_t replica_id,
     send_begin(s);
 }
 
-void install_offer_unasked(struct group *g, uint64_t node_id, uint64_t replica_id)
+void install_offer(struct group *g, uint64_t node_id, uint64_t replica_id,
+                   const struct raft_install_snapshot *m)
+{
+    offer(g, node_id, replica_id, m, 0);
+}
+
+void install_offer_unasked(struct group *g, uint64_t node_id, uint64_t replica_id, uint64_t session)
 {
     struct raft *r = &g->raft;
-    struct raft_snapshot *s = g->fsm->withholds_state ? NULL : snapshot_now(g);
+    struct raft_snapshot *s = withholds_state(g) || is_under_way(g, replica_id) ? NULL : snapshot_now(g);
     if (s == NULL) {
         return;
     }
@@ -292,11 +311,12 @@ void install_offer_unasked(struct group *g, uint64_t node_id, uint64_t replica_i
             p->snapshot_last_send = r->io->time(r->io);
         }
     }
-    install_offer(g, node_id, replica_id,
-                  &(struct raft_install_snapshot){.last_index = s->index,
-                                                  .last_term = s->term,
-                                                  .conf_index = s->configuration_index,
-                                                  .conf = s->configuration});
+    offer(g, node_id, replica_id,
+          &(struct raft_install_snapshot){.last_index = s->index,
+                                          .last_term = s->term,
+                                          .conf_index = s->configuration_index,
+                                          .conf = s->configuration},
+          session);
     raft_configuration_close(&s->configuration);
     raft_free(s->bufs[0].base);
     raft_free(s->bufs);

@@ -1,6 +1,7 @@
 /* See intake.h. */
 #include "intake.h"
 
+#include "base/store/holes.h"
 #include "group_impl.h"
 
 struct intake {
@@ -86,4 +87,14 @@ struct status *intake_delete_if_large(struct store *s, struct slice start, struc
 {
     *out_is_deleted = start.len > 0 && start.data[0] != 0 && store_range_is_large(s, start, end);
     return *out_is_deleted ? store_delete_range(s, start, end) : NULL;
+}
+
+struct status *intake_delete_if_damaged(struct store *s, struct slice start, struct slice end,
+                                        struct status *st)
+{
+    if (!store_is_hole_error(st)) {
+        return st;
+    }
+    status_free(st);
+    return store_delete_range(s, start, end);
 }

@@ -32,5 +32,9 @@ struct status *intake_finish(struct intake *in, uint32_t *out_tables) STATUS_MUS
 /* Deletes the range in one step if it is large, and tells whether it has done so. */
 struct status *intake_delete_if_large(struct store *s, struct slice start, struct slice end,
                                       bool *out_is_deleted) STATUS_MUST_CHECK;
+/* Takes the result of deleting the keys of the range one by one, and does it in one step if that has
+ * met a hole. */
+struct status *intake_delete_if_damaged(struct store *s, struct slice start, struct slice end,
+                                        struct status *st) STATUS_MUST_CHECK;
 
 #endif

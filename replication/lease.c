@@ -181,7 +181,7 @@ static uint64_t quorum_value(const struct group *g, uint64_t own, bool want_pong
 
 static bool leads_ready(const struct group *g)
 {
-    return group_is_leader(g) && g->is_ready && g->followers_term == g->raft.current_term;
+    return group_is_serving(g) && g->followers_term == g->raft.current_term;
 }
 
 /* When the lease ends, by the clock that *out_now is read from; 0: there is none. */

@@ -125,7 +125,7 @@ static int role_of(const struct group *g, uint64_t replica_id)
 /* One membership call at a time: the first error of the pair tells the caller why not. */
 static struct status *change_enter(struct group *g)
 {
-    if (!group_is_leader(g) || (!g->is_ready && rule_on(14)) || !group_enter(g)) {
+    if (!group_is_leader(g) || (!group_is_serving(g) && rule_on(14)) || !group_enter(g)) {
         return &status_not_leader;
     }
     if (g->is_changing && rule_on(14)) {
@@ -246,14 +246,16 @@ static void transfer_done(struct raft_transfer *t)
     fiber_wake(w->fiber);
 }
 
-static bool has_fallen_silent(const struct group *g, uint64_t replica_id)
+/* It has fallen silent, or lacks its state. */
+static bool cannot_take_over(struct group *g, uint64_t replica_id)
 {
     const struct peer *p = host_peer(g->host, group_node_of(g, replica_id));
-    return p->heard_ns != 0 && quiesce_is_silent(g->host, p);
+    return (p->heard_ns != 0 && quiesce_is_silent(g->host, p)) ||
+           group_follower(g, replica_id)->lacks_state_until_ns > loop_now_ns(g->host->loop);
 }
 
 /* The voter that has acknowledged most, a silent one counting least; 0 = there is none. */
-static uint64_t furthest_voter(const struct group *g)
+static uint64_t furthest_voter(struct group *g)
 {
     const struct raft *r = &g->raft;
     uint64_t best = 0;
@@ -263,7 +265,7 @@ static uint64_t furthest_voter(const struct group *g)
         if (s->id == r->id || s->role != RAFT_VOTER) {
             continue;
         }
-        uint64_t match = has_fallen_silent(g, s->id) ? 0 : r->leader_state.progress[i].match_index;
+        uint64_t match = cannot_take_over(g, s->id) ? 0 : r->leader_state.progress[i].match_index;
         if (best == 0 || match > best_match) {
             best = s->id;
             best_match = match;
@@ -308,8 +310,8 @@ static struct status *transfer_run(struct fiber *f, struct group *g, uint64_t re
     if (target == g->replica_id) {
         return NULL;
     }
-    if (has_fallen_silent(g, target)) { /* The attempt would stop all writes until it times out. */
-        return status_new(UNAVAILABLE, "replica %llu of group %llu does not answer",
+    if (cannot_take_over(g, target)) { /* The attempt would stop all writes until it times out. */
+        return status_new(UNAVAILABLE, "replica %llu of group %llu does not answer, or is damaged",
                           (unsigned long long)target, (unsigned long long)g->id);
     }
     quiesce_end(g);

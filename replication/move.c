@@ -18,6 +18,7 @@
 #include "base/disk/budget.h"
 #include "base/log.h"
 #include "base/scoped.h"
+#include "base/store/holes.h"
 
 #include <inttypes.h>
 
@@ -80,7 +81,12 @@ static struct status *walk_range(struct key_walk *w)
         st = take_key(w, store_iter_key(it), store_iter_value(it));
         store_iter_next(it);
     }
-    return store_iter_close(it, st);
+    st = store_iter_close(it, st);
+    if (st == NULL || w->snapshot != NULL) {
+        return st;
+    }
+    w->must_flush = true;
+    return intake_delete_if_damaged(w->from, buf_slice(&w->next), w->end, st);
 }
 
 static struct status *begin_range(struct key_walk *w, struct slice start)
@@ -183,7 +189,7 @@ static struct status *run_step(struct fiber *f, struct group_host *h, struct key
         h->move_worker = worker_create(h->loop, "move");
     }
     fiber_run_on(f, h->move_worker, step, w);
-    if (w->st != NULL) {
+    if (w->st != NULL && !store_is_hole_error(w->st)) {
         host_fatal(h, status_wrap(status_copy(w->st), "moving a replica to another loop"));
     }
     return w->st;

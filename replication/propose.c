@@ -32,7 +32,7 @@ struct status *group_propose(struct group *g, struct slice data, struct group_pr
     if (data.len > ENTRY_DATA_MAX) {
         return refuse_large(data.len);
     }
-    if (!group_is_leader(g) || !g->is_ready || g->raft.transfer != NULL || g->is_closing) {
+    if (!group_is_serving(g) || g->raft.transfer != NULL || g->is_closing) {
         return &status_not_leader;
     }
     size_t size = entry_wrapped_size(data.len);
@@ -113,7 +113,7 @@ void propose_flush(struct group *g)
     unsigned n = (unsigned)g->proposed_count;
     int rv = RAFT_NOTLEADER;
     uint64_t index = 0;
-    if (group_is_leader(g) && g->is_ready) {
+    if (group_is_serving(g)) {
         struct raft_apply *req = MEM_NEW(struct raft_apply);
         index = raft_log_last(&g->raft) + 1;
         rv = raft_apply(&g->raft, req, g->proposed_bufs, n, apply_ignored);

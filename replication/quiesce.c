@@ -130,7 +130,7 @@ bool quiesce_is_silent(const struct group_host *h, const struct peer *p)
 
 static bool is_calm(const struct group *g)
 {
-    return g->state == GROUP_RUNNING && !g->is_closing && g->appends_in_flight == 0 &&
+    return g->state == GROUP_RUNNING && !g->is_closing && !g->fsm->lacks_state && g->appends_in_flight == 0 &&
            g->metas_in_flight == 0 && g->proposed_count == 0 && list_is_empty(&g->inflight) &&
            list_is_empty(&g->readers) && list_is_empty(&g->held_results) &&
            list_is_empty(&g->installs_out) && g->install_in == NULL &&

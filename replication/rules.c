@@ -230,10 +230,10 @@ bool rule_install_newcomer(struct group *g, uint64_t node_id, const struct raft_
         m->append_entries.n_entries == 0) {
         return false;
     }
-    if (g->raft.log.snapshot.last_index == 0 && g->is_ready) {
+    if (g->raft.log.snapshot.last_index == 0 && group_is_serving(g)) {
         group_checkpoint(g);
     } else if (g->raft.log.snapshot.last_index == 0) {
-        install_offer_unasked(g, node_id, m->server_id);
+        install_offer_unasked(g, node_id, m->server_id, 0);
     }
     return true;
 }

@@ -324,7 +324,7 @@ static bool read_body(struct reader *r, struct wire_message *m)
         m->install_ack.session = read_u64(r);
         m->install_ack.sequence = read_u64(r);
         m->install_ack.verdict = read_u8(r);
-        return m->install_ack.verdict <= WIRE_INSTALL_REFUSED;
+        return m->install_ack.verdict <= WIRE_INSTALL_WANTED;
     case WIRE_BEHIND: {
         uint8_t flag = read_u8(r);
         m->is_behind = flag == 1;

@@ -113,6 +113,7 @@ enum wire_install_verdict {
     WIRE_INSTALL_CONTINUE, /* all up to `sequence` is written: send on */
     WIRE_INSTALL_DONE,     /* installed */
     WIRE_INSTALL_REFUSED,  /* not needed, or the session is unknown or over; `sequence`: pause so many ns */
+    WIRE_INSTALL_WANTED,   /* no answer, but a request (from cluster version 12): damage.c */
 };
 struct wire_install_ack {
     uint64_t session, sequence;

@@ -81,6 +81,8 @@ bool local_move_new_half(struct fiber *f, struct shard_server *s, uint64_t shard
 bool local_move_claims(const struct shard_server *s, struct slice start, struct slice end);
 /* Whether a move keeps this shard from being opened here. */
 bool local_move_forbids_open(const struct shard_server *s, uint64_t shard_id);
+/* The highest id of a shard that is moving from or to this loop, or 0. */
+uint64_t local_move_highest_claim(const struct shard_server *s);
 /* Tells the moves that leave this loop to give up. */
 void local_move_cancel_all(struct shard_server *s);
 /* When the server stops. */

@@ -14,7 +14,10 @@
 #include "placement/drain.h"
 #include "placement/map_sync.h"
 #include "placement/merge.h"
+#include "storage/patch.h"
 #include "storage/quarantine.h"
+#include "base/store/holes.h"
+#include "replication/damage.h"
 #include "replication/pace.h"
 #include "replication/space.h"
 #include "placement/report.h"
@@ -136,6 +139,9 @@ static void fsm_apply(struct group_fsm *fsm, const struct group_entry *entries, 
             fsm->failed = checksum_after_entry(r, &entries[i], batch);
         }
     }
+    if (r->patching.recorded != NULL) {
+        patch_record(r, batch);
+    }
     if (r->state->epoch != epoch) {
         range_changed(r);
     }
@@ -218,6 +224,7 @@ static void fsm_role_changed(struct group_fsm *fsm, enum group_role role, uint64
     if (r->part != NULL && (role != GROUP_LEADER_READY || r->part->term != term)) {
         replica_end_part(r);
     }
+    r->patching.is_leading_due = false;
     if (role != GROUP_LEADER_READY || r->part != NULL || r->is_closing || r->is_diverged ||
         r->server->is_stopping) {
         return;
@@ -228,6 +235,11 @@ static void fsm_role_changed(struct group_fsm *fsm, enum group_role role, uint64
     }
     leases_begin_term(r);
     struct status *st = part_begin(&r->env, r->state, term, &r->part);
+    if (store_is_hole_error(st)) {
+        status_free(st);
+        r->patching.is_leading_due = true;
+        return;
+    }
     if (st != NULL) {
         fatal("shard %llu cannot be led: %s", (unsigned long long)r->shard_id, st->message);
     }
@@ -241,12 +253,36 @@ static void fsm_role_changed(struct group_fsm *fsm, enum group_role role, uint64
     server_spawn(r->server, fetch_low, t);
 }
 
+void replica_resume_leading(struct replica *r)
+{
+    if (r->patching.is_leading_due) {
+        fsm_role_changed(&r->fsm, group_role(r->group), group_term(r->group));
+    }
+}
+
+static struct status *load_state(struct replica *r)
+{
+    struct status *st = state_reload(r->state);
+    st = st != NULL ? st : split_origin_check(r->state, r->server->o.node_id);
+    return group_fsm_excuse_hole(&r->fsm, st);
+}
+
+static void fsm_damaged(struct group_fsm *fsm)
+{
+    struct replica *r = replica_of(fsm);
+    if (fsm->lacks_state) {
+        cond_broadcast(&r->applied); /* Those who wait for an entry must give up. */
+        map_sync_check_stray(r);
+    } else {
+        patch_consider(r);
+    }
+}
+
 static void fsm_reloaded(struct group_fsm *fsm)
 {
     struct replica *r = replica_of(fsm);
     checksum_forget(r);
-    struct status *st = state_reload(r->state);
-    st = st != NULL ? st : split_origin_check(r->state, r->server->o.node_id);
+    struct status *st = load_state(r);
     if (st != NULL) {
         fatal("shard %llu after a snapshot: %s", (unsigned long long)r->shard_id, st->message);
     }
@@ -333,6 +369,7 @@ static struct status *open_locked(struct fiber *f, struct shard_server *s, uint6
                                 .role_changed = fsm_role_changed,
                                 .reloaded = fsm_reloaded,
                                 .woke = fsm_woke,
+                                .damaged = fsm_damaged,
                                 .ranges = fsm_ranges};
     r->env = (struct part_env){.loop = s->loop,
                                .ahead = s->ahead,
@@ -360,8 +397,8 @@ static struct status *open_locked(struct fiber *f, struct shard_server *s, uint6
                                .version = rpc_node_version(s->o.rpc),
                                .workspace_max = s->o.workspace_max_bytes,
                                .locks_max = s->o.locks_max};
-    struct status *st = state_load(s->o.state, shard_id, &r->state);
-    st = st != NULL ? st : split_origin_check(r->state, s->o.node_id);
+    r->state = state_create(s->o.state, shard_id);
+    struct status *st = load_state(r);
     if (st == NULL) {
         r->named_epoch = r->state->epoch;
         r->fsm.withholds_state = r->state->ends_into != 0;

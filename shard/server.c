@@ -8,7 +8,9 @@
 #include "base/check.h"
 #include "base/log.h"
 #include "base/metrics.h"
+#include "replication/damage.h"
 #include "storage/checksum.h"
+#include "storage/patch.h"
 #include "loops_impl.h"
 #include "placement/map_sync.h"
 #include "standby/pair.h"
@@ -108,7 +110,7 @@ bool server_holds(const struct shard_server *s, uint64_t but_shard, struct slice
                          ? ranges_meet(start, end, buf_slice(&st->start), buf_slice(&st->end))
                          : r->is_expected && ranges_meet(start, end, buf_slice(&r->expected_start),
                                                          buf_slice(&r->expected_end));
-        if (meets && r->shard_id != but_shard) {
+        if ((meets || replica_lacks_range(r)) && r->shard_id != but_shard) {
             return true;
         }
     }
@@ -201,9 +203,23 @@ static void make_metrics(struct shard_server *s)
                                  "timestamps closed by leaders for reads of followers");
     s->m_checksums = metric_counter("sherd_replica_checksums_total", NULL,
                                     "checksums of the rows of a replica that this node computed");
+    s->m_patched_bytes = metric_counter("sherd_shard_patched_bytes_total", NULL,
+                                        "Bytes that have replaced damaged rows, from other replicas");
     s->m_replicas = metric_gauge("sherd_shard_replicas", NULL, "shard replicas on this node");
     s->m_local_moves = metric_counter("sherd_shard_local_moves_total", NULL,
                                       "Replicas that have moved to another loop of this node");
+}
+
+/* Whether keys outside the ranges of the open replicas may be in use. */
+static bool are_keys_changing_hands(void *ctx)
+{
+    const struct shard_server *s = ctx;
+    bool is_splitting = !list_is_empty(&s->halves);
+    for (const struct replica *r = s->replicas; r != NULL; r = r->hh.next) {
+        is_splitting |= !list_is_empty(&r->rights);
+    }
+    return is_splitting || !s->is_listening || s->is_stopping || s->destroying + s->forcing > 0 ||
+           !list_is_empty(&s->claims);
 }
 
 struct status *shard_server_start(struct fiber *f, const struct shard_server_options *options,
@@ -226,6 +242,7 @@ struct status *shard_server_start(struct fiber *f, const struct shard_server_opt
     list_head_init(&s->active);
     list_head_init(&s->resting);
     cond_init(&s->quiet);
+    cond_init(&s->patched);
     cond_init(&s->search_wake);
     fmutex_init(&s->opening);
     fmutex_init(&s->undo_queue);
@@ -236,6 +253,8 @@ struct status *shard_server_start(struct fiber *f, const struct shard_server_opt
     service_register(s);
     admin_register(s);
     rpc_register(s->o.rpc, RPC_SHARD_CHECKSUM, checksum_handle, s, false);
+    rpc_register(s->o.rpc, RPC_SHARD_PATCH, patch_handle, s, false);
+    group_host_guard_keys(s->o.host, are_keys_changing_hands, s);
     size_t count = group_host_list(s->o.host, NULL, 0);
     uint64_t *ids = mem_alloc((count + 1) * sizeof(*ids));
     count = group_host_list(s->o.host, ids, count);
@@ -272,6 +291,7 @@ void shard_server_stop(struct fiber *f, struct shard_server *s)
     pair_unwatch(s);
     service_unregister(s);
     rpc_register(s->o.rpc, RPC_SHARD_CHECKSUM, NULL, NULL, false);
+    rpc_register(s->o.rpc, RPC_SHARD_PATCH, NULL, NULL, false);
     timer_stop(&s->waits_timer);
     fiber_mask(f);
     LIST_FOREACH(it, &s->fibers)
@@ -288,6 +308,7 @@ void shard_server_stop(struct fiber *f, struct shard_server *s)
         status_consume(cond_wait(f, &s->quiet));
     }
     fiber_unmask(f);
+    group_host_guard_keys(s->o.host, NULL, NULL);
     worker_destroy(s->worker);
     ahead_pool_destroy(s->ahead);
     column_cache_destroy(s->cache);

@@ -13,6 +13,7 @@
  *   merge.c     merges
  *   rescue.c    after the loss of a majority
  *   checksum.c  comparing the rows of replicas; quarantine.c stops one that differs
+ *   patch.c     heals damaged rows
  *   gc.c        collection of old versions, wiping of dropped tables
  *   sweep.c     compaction of what these have removed; vacuum.c asks for both at once
  *   loops.c     the servers of the other loops: loops_impl.h
@@ -58,6 +59,15 @@ struct held_leases { /* read/lease_reads.c */
     bool is_renewing;
 };
 
+struct patching { /* storage/patch.c */
+    struct slice start, end;      /* of the patch that is being fetched */
+    struct store_batch *recorded; /* the writes to that range meanwhile; or NULL */
+    uint64_t next_ns;
+    unsigned turn; /* of the members */
+    bool is_running;
+    bool is_leading_due; /* A hole has kept this leader from beginning its term. */
+};
+
 struct replica {
     UT_hash_handle hh;
     struct shard_server *server;
@@ -72,6 +82,7 @@ struct replica {
     struct closed closed;
     struct lease_grants grants;
     struct held_leases held;
+    struct patching patching;
     struct part_env shadow_env;
     struct part *shadow; /* for follower reads: a part without locks that accepts nothing else */
     struct list rights;
@@ -92,6 +103,7 @@ struct replica {
     uint64_t moved_ns;                         /* when the last one ended; 0: there was none */
     bool is_diverged;                          /* it serves nothing any more: quarantine.h */
     bool is_closing;
+    enum { STRAY_UNKNOWN, STRAY_ASKING, STRAY_SURE } stray; /* map_sync_check_stray() */
     struct gc_task *next_pass; /* gc.c: it waits for the one under way; or NULL */
     bool is_collecting;
     bool is_splitting;
@@ -141,6 +153,7 @@ struct shard_server {
     struct list checksums; /* sessions of checksum.c */
     struct list halves; /* of splits from before a crash, being made: split.c */
     struct cond quiet;  /* a fiber or a user has left */
+    struct cond patched; /* some hole has got a patch */
     struct fmutex opening;
     struct fmutex undo_queue; /* part_env.undo_queue */
     struct timer waits_timer;
@@ -153,7 +166,7 @@ struct shard_server {
         *m_deadlock_searches;
     struct part_gauges gauges;
     struct metric *m_replicas, *m_follower_reads, *m_closes, *m_checksums, *m_local_moves;
-    struct metric *m_leased_reads, *m_lease_revocations, *m_layer_reads;
+    struct metric *m_leased_reads, *m_lease_revocations, *m_layer_reads, *m_patched_bytes;
     struct cpu_rate cpu; /* of the loop */
     struct {
         uint64_t deletions; /* store_deletions() at the last one */
@@ -192,6 +205,13 @@ struct status *replica_open_all(struct fiber *f, struct shard_server *s, const u
 void replica_expect(struct replica *r, struct slice start, struct slice end);
 /* Waits for who is inside, closes the group. With destroy: removes log and state. */
 struct status *replica_close(struct fiber *f, struct replica *r, bool destroy) STATUS_MUST_CHECK;
+/* Begins to serve as the leader, if a hole has kept it from that. */
+void replica_resume_leading(struct replica *r);
+/* Its descriptor is in a hole, so it may have rows of any key. */
+static inline bool replica_lacks_range(const struct replica *r)
+{
+    return r->fsm.lacks_state && r->state->epoch == 0;
+}
 /* It serves no more in this term, even if it still leads. */
 void replica_end_part(struct replica *r);
 /* From now on it does not lead, answers no read, and sends its state to nobody. */

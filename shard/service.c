@@ -22,6 +22,7 @@
 #include "read/sample.h"
 #include "sql/fragment_table.h"
 #include "standby/pair.h"
+#include "storage/patch.h"
 
 struct at {
     struct replica *replica;
@@ -480,30 +481,53 @@ static struct status *on_journal_trim(struct fiber *f, struct rpc_context *ctx, 
     return leave(&at, journal_trim_shard(f, at.part, q, r));
 }
 
+/* Defines a handler that waits for the patch of a hole. Each of these requests may come twice anyway. */
+#define HEALING(handler)                                                                           \
+    static struct status *handler##_healing(struct fiber *f, struct rpc_context *ctx,              \
+                                            const void *request, void **out_reply, void *s)        \
+    {                                                                                              \
+        struct status *st = handler(f, ctx, request, out_reply, s);                                \
+        return st == NULL ? NULL : patch_retry(f, ctx, request, out_reply, s, handler, st);        \
+    }
+HEALING(on_read)
+HEALING(on_write)
+HEALING(on_refresh)
+HEALING(on_validate)
+HEALING(on_prepare)
+HEALING(on_commit_one)
+HEALING(on_finalize)
+HEALING(on_sample)
+HEALING(on_changes)
+HEALING(on_export)
+HEALING(on_reserve)
+HEALING(on_journal_read)
+HEALING(on_journal_trim)
+HEALING(layer_read_handle)
+
 void service_register(struct shard_server *s)
 {
     struct rpc_node *n = s->o.rpc;
-    rpc_register(n, RPC_SHARD_READ, on_read, s, false);
-    rpc_register(n, RPC_SHARD_WRITE, on_write, s, false);
-    rpc_register(n, RPC_SHARD_REFRESH, on_refresh, s, false);
-    rpc_register(n, RPC_SHARD_VALIDATE, on_validate, s, false);
-    rpc_register(n, RPC_SHARD_PREPARE, on_prepare, s, false);
-    rpc_register(n, RPC_SHARD_COMMIT_ONE, on_commit_one, s, false);
+    rpc_register(n, RPC_SHARD_READ, on_read_healing, s, false);
+    rpc_register(n, RPC_SHARD_WRITE, on_write_healing, s, false);
+    rpc_register(n, RPC_SHARD_REFRESH, on_refresh_healing, s, false);
+    rpc_register(n, RPC_SHARD_VALIDATE, on_validate_healing, s, false);
+    rpc_register(n, RPC_SHARD_PREPARE, on_prepare_healing, s, false);
+    rpc_register(n, RPC_SHARD_COMMIT_ONE, on_commit_one_healing, s, false);
     rpc_register(n, RPC_SHARD_QUERY, on_query, s, false);
-    rpc_register(n, RPC_SHARD_FINALIZE, on_finalize, s, false);
+    rpc_register(n, RPC_SHARD_FINALIZE, on_finalize_healing, s, false);
     rpc_register(n, RPC_SHARD_FORGET, on_forget, s, false);
     rpc_register(n, RPC_SHARD_ROLLBACK, on_rollback, s, false);
     rpc_register(n, RPC_SHARD_WAITS, waits_handle, s, false);
-    rpc_register(n, RPC_SHARD_SAMPLE, on_sample, s, false);
+    rpc_register(n, RPC_SHARD_SAMPLE, on_sample_healing, s, false);
     rpc_register(n, RPC_SHARD_CLOSE, on_close, s, false);
     rpc_register(n, RPC_SHARD_LEASE, on_lease, s, false);
     rpc_register(n, RPC_SHARD_LOOKUP, on_lookup, s, false);
-    rpc_register(n, RPC_SHARD_CHANGES, on_changes, s, false);
-    rpc_register(n, RPC_SHARD_EXPORT, on_export, s, false);
-    rpc_register(n, RPC_SHARD_RESERVE, on_reserve, s, false);
-    rpc_register(n, RPC_SHARD_JOURNAL_READ, on_journal_read, s, false);
-    rpc_register(n, RPC_SHARD_JOURNAL_TRIM, on_journal_trim, s, false);
-    rpc_register(n, RPC_SHARD_LAYER_READ, layer_read_handle, s, false);
+    rpc_register(n, RPC_SHARD_CHANGES, on_changes_healing, s, false);
+    rpc_register(n, RPC_SHARD_EXPORT, on_export_healing, s, false);
+    rpc_register(n, RPC_SHARD_RESERVE, on_reserve_healing, s, false);
+    rpc_register(n, RPC_SHARD_JOURNAL_READ, on_journal_read_healing, s, false);
+    rpc_register(n, RPC_SHARD_JOURNAL_TRIM, on_journal_trim_healing, s, false);
+    rpc_register(n, RPC_SHARD_LAYER_READ, layer_read_handle_healing, s, false);
 }
 
 void service_unregister(struct shard_server *s)

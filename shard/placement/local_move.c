@@ -123,6 +123,17 @@ bool local_move_forbids_open(const struct shard_server *s, uint64_t shard_id)
     return false;
 }
 
+uint64_t local_move_highest_claim(const struct shard_server *s)
+{
+    uint64_t highest = 0;
+    LIST_FOREACH(it, &s->claims)
+    {
+        uint64_t id = LIST_ITEM(it, struct key_claim, link)->shard_id;
+        highest = id > highest ? id : highest;
+    }
+    return highest;
+}
+
 /* ---- what may move ---- */
 
 static const char *server_obstacle(const struct shard_server *s)
@@ -146,7 +157,8 @@ static bool is_in_merge(const struct replica *r)
 const char *local_move_obstacle(const struct replica *r)
 {
     const struct shard_state *state = r->state;
-    if (r->group == NULL || state->epoch == 0 || group_is_replacing(r->group)) {
+    if (r->group == NULL || state->epoch == 0 || group_is_replacing(r->group) ||
+        r->fsm.lacks_state) {
         return "it has no rows yet";
     }
     if (r->is_diverged || group_is_stopped(r->group)) {

@@ -13,6 +13,7 @@
 #include <inttypes.h>
 
 enum { STEPS_MAX = 64 }; /* replicas that are made, and removed, between two looks at the map */
+enum { STRAY_STEP_MS = 10000, STRAY_PAUSE_MS = 500 };
 
 struct unsettled_shard {
     UT_hash_handle hh;
@@ -103,6 +104,7 @@ static bool look_at_replica(struct replica *r, const struct shard_info *info, st
     }
     if (info->epoch > r->named_epoch && m->destroy_count < STEPS_MAX) {
         m->destroy[m->destroy_count++] = r->shard_id;
+        m->destroys_empty |= replica_lacks_range(r);
     }
     return false;
 }
@@ -232,6 +234,74 @@ void map_sync_check(struct replica *r)
     if (shard_map_by_id(r->server->o.meta, r->shard_id) == NULL) {
         map_sync_note(r->server, r->shard_id);
         server_sync_map(r->server);
+    }
+}
+
+/* ---- a replica that has lost its range, and is not in the map ---- */
+
+static bool find_split(void *ctx, struct slice key, struct slice value, uint64_t mod_revision)
+{
+    (void)key;
+    (void)mod_revision;
+    uint64_t *shard_id = ctx;
+    SCOPED_ARENA(a);
+    Sherd__V1__JobDesc *job = NULL;
+    if (status_consume(pb_unpack(&sherd__v1__job_desc__descriptor, a, value, (void **)&job)) ||
+        (job->right != NULL && job->right->shard_id == *shard_id)) {
+        *shard_id = 0;
+    }
+    return *shard_id != 0;
+}
+
+/* The shard may be the new half of a split. Otherwise it was merged, into any of the other replicas,
+ * and that one must have grown durably first (invariant 3 of merge.c). */
+static struct status *confirm_stray(struct fiber *f, struct shard_server *s, uint64_t shard_id)
+{
+    TRY(meta_refresh(f, s->o.meta));
+    uint64_t unless_split = shard_id;
+    meta_scan(s->o.meta, slice_str("job/"), find_split, &unless_split);
+    if (unless_split == 0 || shard_map_by_id(s->o.meta, shard_id) != NULL) {
+        return status_new(CONFLICT, "the shard exists");
+    }
+    SCOPED_BUF(ids);
+    for (const struct replica *r = s->replicas; r != NULL; r = r->hh.next) {
+        buf_put_u64(&ids, r->shard_id);
+    }
+    for (size_t at = 0; at < ids.len; at += sizeof(uint64_t)) {
+        struct replica *r = server_replica(s, get_u64(ids.data + at));
+        if (r != NULL && !r->fsm.lacks_state && r->state->epoch != 0 && r->state->ends_into == 0) {
+            replica_enter(r);
+            fiber_set_deadline(f, loop_now_ns(s->loop) + ms_to_ns(STRAY_STEP_MS));
+            struct status *st = r->group != NULL ? merge_seal(f, r) : rpc_not_leader(0);
+            replica_leave(r);
+            TRY(st);
+        }
+    }
+    return NULL;
+}
+
+static void ask_about_stray(struct fiber *f, struct shard_server *s, void *arg)
+{
+    struct replica *r = arg;
+    fiber_set_deadline(f, loop_now_ns(s->loop) + ms_to_ns(STRAY_STEP_MS));
+    bool is_stray = !status_consume(confirm_stray(f, s, r->shard_id));
+    fiber_set_deadline(f, 0);
+    if (!is_stray && !r->is_closing) {
+        status_free(fiber_sleep(f, ms_to_ns(STRAY_PAUSE_MS)));
+    }
+    r->stray = is_stray ? STRAY_SURE : STRAY_UNKNOWN;
+    map_sync_check(r);
+    replica_leave(r);
+}
+
+void map_sync_check_stray(struct replica *r)
+{
+    struct shard_server *s = r->server;
+    if (replica_lacks_range(r) && r->stray == STRAY_UNKNOWN && s->is_listening && !s->is_stopping &&
+        !r->is_closing && shard_map_by_id(s->o.meta, r->shard_id) == NULL) {
+        r->stray = STRAY_ASKING;
+        replica_enter(r);
+        server_spawn(s, ask_about_stray, r);
     }
 }
 

@@ -22,5 +22,7 @@ void map_sync_stop(struct shard_server *s);
 void map_sync_note(struct shard_server *s, uint64_t shard_id);
 /* Starts server_sync_map() if the map lacks the replica's shard. */
 void map_sync_check(struct replica *r);
+/* For a replica that lacks its state. If its shard is gone, no snapshot will come, so it is removed. */
+void map_sync_check_stray(struct replica *r);
 
 #endif

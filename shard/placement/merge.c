@@ -289,7 +289,7 @@ bool merge_is_over(const struct replica *r)
 {
     const struct shard_state *st = r->state;
     if (st->epoch == 0) { /* only the map makes an empty replica */
-        return true;
+        return !r->fsm.lacks_state || r->stray == STRAY_SURE;
     }
     /* The epoch of a key only rises: a half that the map has yet to get is above the map's. */
     const struct shard_info *owner = shard_map_find(r->server->o.meta, buf_slice(&st->start));
@@ -315,6 +315,10 @@ static struct status *on_absorb(struct fiber *f, struct replica *r, struct part 
         return replica_not_leader(r);
     }
     const struct replica *right = server_replica(r->server, q->other);
+    if (right != NULL && right->fsm.lacks_state) { /* It stays so, by invariant 1. */
+        TRY(group_transfer(f, r->group, 0));
+        return replica_not_leader(r);
+    }
     if (right == NULL || right->state->ends_into != r->shard_id ||
         right->state->epoch + 1 != q->epoch ||
         !slice_eq(buf_slice(&right->state->start), buf_slice(&r->state->end))) {

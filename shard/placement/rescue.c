@@ -93,7 +93,7 @@ static struct status *survey(struct fiber *f, struct shard_server *s, void *arg)
             return unsettled(r->shard_id);
         }
         if (r->state->epoch != 0 && group_last_index(r->group) != 0 &&
-            !group_is_stopped(r->group)) {
+            !group_is_stopped(r->group) && !r->fsm.lacks_state) {
             Sherd__V1__Survivor *x = ARENA_NEW(a, Sherd__V1__Survivor);
             TRY(describe(r, a, x));
             reply->survivors[reply->n_survivors++] = x;

@@ -27,8 +27,10 @@
 #include "base/check.h"
 #include "base/log.h"
 #include "base/scoped.h"
+#include "base/store/holes.h"
 #include "branch/base_records.h"
 #include "loops_impl.h"
+#include "metadata/server.h"
 #include "metadata/site.h"
 #include "participant/fences.h"
 #include "participant/kept.h"
@@ -37,6 +39,7 @@
 #include "replication/pace.h"
 #include "server_impl.h"
 #include "split_origin.h"
+#include "storage/patch.h"
 
 /* ---- making the right half's replica ---- */
 
@@ -180,6 +183,32 @@ struct orphan_half {
     struct buf desc;
 };
 
+/* Whether this process has applied the entry that makes the group. */
+static bool is_being_made(struct shard_server *s, uint64_t group_id)
+{
+    struct replica *r, *tmp;
+    HASH_ITER(hh, s->replicas, r, tmp)
+    {
+        LIST_FOREACH(it, &r->rights)
+        {
+            if (LIST_ITEM(it, struct right_half, link)->group_id == group_id) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+/* Deletes the records of these groups, none of which has a replica here. The map then makes an empty one. */
+static struct status *drop_orphans(struct shard_server *s, uint64_t first_id, uint64_t last_id)
+{
+    SCOPED_BUF(start);
+    SCOPED_BUF(end);
+    state_key(&start, first_id, 0);
+    state_key(&end, last_id, 0xFF);
+    return store_delete_range(s->o.state, buf_slice(&start), buf_slice(&end));
+}
+
 static void resume_half(struct fiber *f, struct shard_server *s, void *arg)
 {
     struct orphan_half *o = arg;
@@ -187,14 +216,18 @@ static void resume_half(struct fiber *f, struct shard_server *s, void *arg)
     struct status *st = NULL;
     if (left != NULL) {
         replica_enter(left);
-        while (st == NULL && !left->is_closing &&
+        while (st == NULL && !left->is_closing && !left->fsm.lacks_state &&
                (left->group == NULL || group_applied_index(left->group) < o->index)) {
             st = cond_wait(f, &left->applied);
         }
     }
     if (st == NULL && (left == NULL || !left->is_closing) &&
         server_replica(s, o->group_id) == NULL) {
-        st = make_right(f, s, left, buf_slice(&o->desc));
+        /* Without the left half's entries, rows of the right one may be missing. */
+        bool is_incomplete =
+            left != NULL && left->fsm.lacks_state && !is_being_made(s, o->group_id);
+        st = is_incomplete ? drop_orphans(s, o->group_id, o->group_id)
+                           : make_right(f, s, left, buf_slice(&o->desc));
     }
     if (st != NULL && !s->is_stopping) {
         LOGW("shard", "the right half %llu of a split: %s", (unsigned long long)o->group_id,
@@ -218,17 +251,7 @@ bool split_is_pending(struct shard_server *s, uint64_t group_id)
             return true;
         }
     }
-    struct replica *r, *tmp;
-    HASH_ITER(hh, s->replicas, r, tmp)
-    {
-        LIST_FOREACH(it, &r->rights)
-        {
-            if (LIST_ITEM(it, struct right_half, link)->group_id == group_id) {
-                return true;
-            }
-        }
-    }
-    return false;
+    return is_being_made(s, group_id);
 }
 
 static bool half_meets(const struct buf *desc, uint64_t but_shard, struct slice start,
@@ -293,39 +316,85 @@ static struct status *read_orphan(struct shard_server *s, struct orphan_half *o,
     return st;
 }
 
+static bool is_accounted_for(struct shard_server *s, uint64_t group_id)
+{
+    return server_replica(s, group_id) != NULL || split_is_pending(s, group_id) ||
+           local_move_forbids_open(s, group_id);
+}
+
+/* Goes on with the first group from *io_id on that has a record. *io_id becomes the id behind that
+ * group, or 0 if there is none. */
+static struct status *resume_next(struct shard_server *s, uint64_t *io_id)
+{
+    SCOPED_BUF(key);
+    struct store_iter *it = store_iter_create(s->o.state, NULL);
+    state_key(&key, *io_id, 0);
+    store_iter_end_at(it, slice_str("h"));
+    store_iter_seek(it, buf_slice(&key));
+    bool is_found =
+        store_iter_valid(it) && store_iter_key(it).len >= 10 && store_iter_key(it).data[0] == 'g';
+    struct orphan_half o = {.group_id = is_found ? get_u64(store_iter_key(it).data + 1) : 0};
+    bool is_one = false;
+    TRY(store_iter_close(it, NULL));
+    struct status *st =
+        is_found && !is_accounted_for(s, o.group_id) ? read_orphan(s, &o, &is_one) : NULL;
+    if (is_one) {
+        struct orphan_half *heap = MEM_NEW(struct orphan_half);
+        *heap = o;
+        list_push_back(&s->halves, &heap->link);
+        server_spawn(s, resume_half, heap);
+    } else {
+        buf_deinit(&o.desc);
+    }
+    TRY(st);
+    *io_id = is_found ? o.group_id + 1 : 0;
+    return NULL;
+}
+
+/* A hole may have taken some records of a half. The others must not be taken for a new replica's, so all
+ * go, up to the next group that is accounted for. */
+static struct status *pass_hole(struct shard_server *s, uint64_t *io_id)
+{
+    uint64_t highest = local_move_highest_claim(s);
+    for (const struct replica *r = s->replicas; r != NULL; r = r->hh.next) {
+        highest = r->shard_id > highest ? r->shard_id : highest;
+        LIST_FOREACH(it, &r->rights)
+        {
+            uint64_t id = LIST_ITEM(it, struct right_half, link)->group_id;
+            highest = id > highest ? id : highest;
+        }
+    }
+    LIST_FOREACH(it, &s->halves)
+    {
+        uint64_t id = LIST_ITEM(it, struct orphan_half, link)->group_id;
+        highest = id > highest ? id : highest;
+    }
+    uint64_t next = *io_id + 1;
+    while (next <= highest && !is_accounted_for(s, next)) {
+        next++;
+    }
+    next = next <= highest ? next : 0;
+    TRY(drop_orphans(s, *io_id, next - 1));
+    *io_id = next;
+    return NULL;
+}
+
 struct status *split_resume(struct fiber *f, struct shard_server *s)
 {
     (void)f;
-    struct store_iter *it = store_iter_create(s->o.state, NULL);
-    struct buf key = {0};
-    struct status *st = NULL;
-    uint64_t group_id = 0;
-    while (st == NULL) {
-        state_key(&key, group_id, 0);
-        store_iter_seek(it, buf_slice(&key));
-        if (!store_iter_valid(it) || store_iter_key(it).len < 10 ||
-            store_iter_key(it).data[0] != 'g') {
-            break;
+    for (uint64_t id = META_GROUP_ID + 1; id != 0;) {
+        if (is_accounted_for(s, id)) {
+            id++;
+            continue;
         }
-        group_id = get_u64(store_iter_key(it).data + 1);
-        struct orphan_half o = {.group_id = group_id};
-        bool is_one = false;
-        if (server_replica(s, group_id) == NULL && !split_is_pending(s, group_id) &&
-            !local_move_forbids_open(s, group_id)) {
-            st = read_orphan(s, &o, &is_one);
+        struct status *st = resume_next(s, &id);
+        if (store_is_hole_error(st)) {
+            status_free(st);
+            st = pass_hole(s, &id);
         }
-        if (is_one) {
-            struct orphan_half *heap = MEM_NEW(struct orphan_half);
-            *heap = o;
-            list_push_back(&s->halves, &heap->link);
-            server_spawn(s, resume_half, heap);
-        } else {
-            buf_deinit(&o.desc);
-        }
-        group_id++;
+        TRY(st);
     }
-    buf_deinit(&key);
-    return store_iter_close(it, st);
+    return NULL;
 }
 
 /* ---- the leader's side ---- */
@@ -513,6 +582,11 @@ struct status *split_run(struct fiber *f, struct replica *r, const Sherd__V1__Sp
     }
     if (p->is_frozen || p->kept.is_handing_over) {
         return status_new(CONFLICT, "shard %llu is being split or moved",
+                          (unsigned long long)r->shard_id);
+    }
+    if (patch_is_needed(
+            r)) { /* A member that is away might then drop the only good copy of the right half. */
+        return status_new(CONFLICT, "shard %llu has damaged rows, so it is not split yet",
                           (unsigned long long)r->shard_id);
     }
     part_ref(p);

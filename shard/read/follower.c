@@ -58,7 +58,7 @@ static bool shadow_is_whole(void *ctx)
 {
     const struct replica *r = ctx;
     return !r->is_closing && !r->is_diverged && r->group != NULL && !group_is_replacing(r->group) &&
-           r->state->ends_into == 0;
+           r->state->ends_into == 0 && !r->fsm.lacks_state;
 }
 
 static struct status *shadow_confirm(struct fiber *f, void *ctx)
@@ -159,6 +159,9 @@ static struct status *reach(struct fiber *f, struct replica *r, uint64_t ts)
 {
     struct shard_server *s = r->server;
     uint64_t give_up = loop_clock_ns(s->loop) + ms_to_ns(SHARD_CLOSE_WAIT_MS);
+    if (r->fsm.lacks_state) {
+        return replica_not_leader(r);
+    }
     for (int tries = 0; r->closed.ts < ts; tries++) {
         if (r->is_closing || tries == 3) {
             return replica_not_leader(r);

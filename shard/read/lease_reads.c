@@ -63,7 +63,7 @@ void leases_free_held(struct replica *r)
 static bool is_following(const struct replica *r)
 {
     return !r->is_closing && !r->is_diverged && r->part == NULL && r->group != NULL &&
-           !r->server->is_stopping;
+           !r->server->is_stopping && !r->fsm.lacks_state;
 }
 
 /* ---- asking ---- */

@@ -202,6 +202,7 @@ struct status *checksum_after_entry(struct replica *r, const struct group_entry 
         if (expects_marker(x, r) && slice_eq(entry->data, buf_slice(&x->marker))) {
             TRY(store_write(x->store, batch, false));
             store_batch_clear(batch);
+            r->state->unbatched_changes++;
             x->snapshot = store_snapshot_create(x->store);
             x->index = entry->index;
             x->is_witness = r->state->witness_node == r->server->o.node_id;
@@ -356,7 +357,7 @@ static struct status *prepare(struct shard_server *s, const Sherd__V1__ChecksumR
 {
     struct replica *r = server_replica(s, q->shard_id);
     if (r == NULL || r->group == NULL || group_replica_id(r->group) != q->replica_id ||
-        r->state->epoch == 0) {
+        r->state->epoch == 0 || r->fsm.lacks_state) {
         return status_new(UNAVAILABLE, "it has no rows yet");
     }
     if (r->is_diverged || group_is_stopped(r->group)) {

@@ -200,6 +200,9 @@ void quarantine_resume(struct replica *r)
     SCOPED_BUF(key);
     SCOPED_BUF(value);
     bool is_found = false;
+    if (r->fsm.lacks_state) { /* A snapshot replaces all its rows. */
+        return;
+    }
     state_key(&key, r->shard_id, 'Z');
     struct status *st = store_get(r->state->store, NULL, buf_slice(&key), &value, &is_found);
     if (st != NULL) { /* The metadata has the same news, only later. */

@@ -493,6 +493,7 @@ static void forget_all(struct shard_state *st)
     shard_notes_end(&st->shard_notes);
     gaps_clear(&st->gaps);
     st->meanings++;
+    st->unbatched_changes++;
     hull_deinit(&st->deleted);
     pieces_forget_all(&st->pieces);
     bases_forget_all(st);
@@ -535,14 +536,31 @@ struct status *state_reload(struct shard_state *st)
     }
     err = store_iter_close(it, err);
     buf_deinit(&prefix);
+    if (err != NULL) {
+        forget_all(st);
+    }
     return err;
 }
 
-struct status *state_load(struct store *s, uint64_t group_id, struct shard_state **out)
+void state_forget_copies(struct shard_state *st)
+{
+    st->witness_node = st->first_marker = 0;
+    st->meanings++;
+    gaps_clear(&st->gaps);
+    segment_map_clear(&st->segments);
+}
+
+struct shard_state *state_create(struct store *s, uint64_t group_id)
 {
     struct shard_state *st = MEM_NEW(struct shard_state);
     st->store = s;
     st->group_id = group_id;
+    return st;
+}
+
+struct status *state_load(struct store *s, uint64_t group_id, struct shard_state **out)
+{
+    struct shard_state *st = state_create(s, group_id);
     struct status *err = state_reload(st);
     if (err != NULL) {
         state_free(st);
@@ -894,6 +912,7 @@ static void note_removed(struct removed_keys *k, struct slice key)
 /* The batch is written first, since it may put keys of the range. */
 static struct status *delete_range(struct applying *a, struct slice start, struct slice end)
 {
+    a->st->unbatched_changes++;
     if (store_batch_count(a->batch) > 0) {
         TRY(store_write(a->st->store, a->batch, false));
         store_batch_clear(a->batch);

@@ -114,6 +114,7 @@ struct shard_state {
     struct hull deleted; /* around a sample of the tombstones that scout.c has not seen */
     uint64_t deleted_count;
     uint64_t meanings; /* rises when stored versions may have come to count otherwise */
+    uint64_t unbatched_changes; /* rises when rows change other than by the batch of an apply */
     struct outcome *outcomes;
     struct outcome **slots; /* the part of the ring that has been used so far */
     size_t slot_count, slots_used;
@@ -130,12 +131,16 @@ struct shard_state {
     size_t bytes_applied;                        /* since load: for rough size and load figures */
 };
 
+/* Makes an empty one, for state_reload(). */
+struct shard_state *state_create(struct store *s, uint64_t group_id);
 /* Reads what is in the store for the group. */
 struct status *state_load(struct store *s, uint64_t group_id,
                           struct shard_state **out) STATUS_MUST_CHECK;
 void state_free(struct shard_state *st);
-/* The same object again from the store: after a snapshot. */
+/* The same object again from the store: after a snapshot. It is empty after an error. */
 struct status *state_reload(struct shard_state *st) STATUS_MUST_CHECK;
+/* Rows are about to be replaced by those of a peer. Drops what memory knows about the present ones. */
+void state_forget_copies(struct shard_state *st);
 
 /* Adds an entry's effect to the batch and to the memory. An error: the store refused, or the entry
  * is damaged; the node cannot go on. on_desc: a descriptor of another group was

@@ -13,7 +13,7 @@ sherd_add_test(raft_sim_checked COMMAND raft_sim --seed 1000001 --seeds 60 NEEDS
 # Whole clusters: metadata, shards and routers of every node on simulated loops, disks, network.
 file(GLOB workloads CONFIGURE_DEPENDS workloads/*.c standby/*.c)
 sherd_executable(sherd_sim
-  SOURCES main.c child.c sherd_sim.c rows.c cluster.c cluster_loops.c client.c nemesis.c replicas.c rescue.c history.c observer.c
+  SOURCES main.c atlas.c child.c sherd_sim.c rows.c cluster.c cluster_loops.c client.c nemesis.c replicas.c rescue.c history.c observer.c
           index_check.c branch_model.c branch_history.c cache_check.c partial.c progress.c ${workloads} ../lib/sim_net.c ../lib/sim_rpc.c ../lib/sim_tcp.c
           ../lib/sim_tcp_links.c ../lib/sim_streams.c
   LINK sherd_node_loops sherd_router sherd_shard sherd_metadata sherd_replication sherd_sql sherd_api sherd_base PkgConfig::RAFT)
@@ -21,6 +21,7 @@ get_target_property(shard_dir sherd_shard SOURCE_DIR)
 get_target_property(router_dir sherd_router SOURCE_DIR)
 target_include_directories(sherd_sim PRIVATE . ${replication_dir} ${shard_dir} ${router_dir}
   ${CMAKE_SOURCE_DIR}/api ${CMAKE_SOURCE_DIR}/metadata)
+set_property(SOURCE atlas.c PROPERTY INCLUDE_DIRECTORIES ${CMAKE_SOURCE_DIR}/base)
 sherd_add_test(sherd_sim COMMAND sherd_sim --seed 1 --seeds 32 NEEDS sherd_sim TIMEOUT 600 LABELS sim)
 sherd_add_test(sherd_sim_checked COMMAND sherd_sim --seed 1000001 --seeds 16 NEEDS sherd_sim TIMEOUT 600 LABELS sim)
 # A rescue meets a shard that was split off while a voter was being removed, and that voter has missed the split.

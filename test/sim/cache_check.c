@@ -79,6 +79,7 @@ static void audit_segment(const struct shard_state *state, const struct segment 
     /* It hides no undecided version, since a new leader may not know that a packed one has committed. */
     struct mvcc_iter judge = {.view = {.store = state->store, .records = state->pieces}};
     struct store_iter *it = store_iter_create(state->store, NULL);
+    store_iter_end_at(it, buf_slice(&end));
     const char *wrong = NULL;
     for (store_iter_seek(it, buf_slice(&start)); wrong == NULL && store_iter_valid(it) &&
                                                  slice_cmp(store_iter_key(it), buf_slice(&end)) < 0;
@@ -94,11 +95,11 @@ static void audit_segment(const struct shard_state *state, const struct segment 
     require(state_holds_range(state, s->node.key, s->end), "a segment reaches beyond its shard");
 }
 
-/* A replica that is installing a snapshot serves no read, and drops its segments when it has. */
+/* A replica that is installing a snapshot, or waits for one, serves no read, and drops its segments when it has. */
 static void audit_server(const struct shard_server *server)
 {
     for (const struct replica *r = server->replicas; r != NULL; r = r->hh.next) {
-        if (r->group == NULL || group_is_replacing(r->group)) {
+        if (r->group == NULL || group_is_replacing(r->group) || r->fsm.lacks_state) {
             continue;
         }
         for (struct keymap_node *n = keymap_first(&r->state->segments.segments); n != NULL;

@@ -2,7 +2,7 @@
  * sherd_sim: whole clusters under faults, from a seed.
  *
  *   sherd_sim --seed N [--seeds COUNT] [--nodes N] [--loops N] [--bug NAME] [--isolation rc|rr]
- *             [--workload NAME] [--expect-failure] [--calm] [--trace]
+ *             [--workload NAME] [--expect-failure] [--calm] [--damage] [--trace]
  *             [--partial] [--fault NAME] [--cluster-version N] [--equal-settings] [--standby]
  *
  * Each seed runs in a process of its own: three nodes (every fourth seed: five) with metadata,
@@ -16,6 +16,8 @@
  *
  * --partial: broken links and lost leaders instead (partial.h), during which clients must keep
  * committing (progress.h). --fault names one of them, and implies --partial.
+ *
+ * --damage: disks also damage what they hold (atlas.h), as they do in some seeds without it.
  *
  * --standby: a primary and its standby instead, which change roles (standby/sites.h).
  *
@@ -74,6 +76,7 @@ int main(int argc, char **argv)
         {"bug", required_argument, NULL, 'b'},
         {"expect-failure", no_argument, NULL, 'e'},
         {"equal-settings", no_argument, NULL, 'E'},
+        {"damage", no_argument, NULL, 'd'},
         {"calm", no_argument, NULL, 'c'},
         {"isolation", required_argument, NULL, 'i'},
         {"trace", no_argument, NULL, 't'},
@@ -155,6 +158,9 @@ int main(int argc, char **argv)
             break;
         case 'E':
             o.equal_settings = true;
+            break;
+        case 'd':
+            o.damage = true;
             break;
         case 'c':
             o.calm = true;

@@ -6,6 +6,7 @@
 
 #include "base/metrics.h"
 #include "base/scoped.h"
+#include "atlas.h"
 #include "cache_check.h"
 #include "ddl/copy/wipes.h"
 #include "journal/record.h"
@@ -664,6 +665,9 @@ static bool are_applied(void *ctx)
         if (!c->nodes[i].is_gone && are_loops_changing(&c->nodes[i])) {
             behind(all, "a local move does not end, or a store is not emptied", 0, (uint64_t)i);
         }
+        if (!c->nodes[i].is_gone && atlas_is_damaged(&c->nodes[i])) {
+            behind(all, "a hole does not heal", 0, (uint64_t)i);
+        }
         for (size_t k = 0; k < n && all->count < REPORTS_MAX; k++) {
             all->items[all->count].node = (uint64_t)i;
             all->items[all->count].shard = r[k]->shard_id;
@@ -741,7 +745,7 @@ static void print_waiting(void)
     }
 }
 
-static void run_clients(const char *fault)
+static void run_clients(const struct sim_options *options)
 {
     struct cluster *c = &world.cluster;
     world.started_ns = now();
@@ -752,10 +756,13 @@ static void run_clients(const char *fault)
     }
     if (is_partial) {
         progress_start();
-        partial_run(fault);
+        partial_run(options->fault);
     } else {
         if (!world.calm) {
             nemesis_start();
+        }
+        if (options->damage || (!world.calm && !options->equal_settings && c->seed % 23 < 10)) {
+            atlas_start();
         }
         sim_run(c->sim, now() + WORLD_RUN_NS, NULL, NULL);
     }
@@ -861,7 +868,7 @@ int sim_run_seed(uint64_t seed, const struct sim_options *options)
         cluster_stuck(c, "the tables are not there after 60 s");
     }
     cut_shards();
-    run_clients(options->fault);
+    run_clients(options);
     check_all();
     bool ends_here = is_partial || chosen[0] == &workload_branches; /* to keep its seeds cheap */
     if (seed % 7 == 0 && nodes >= 3 && !options->calm && !ends_here) {

@@ -15,6 +15,7 @@ struct sim_options {
     bool partial;                 /* partial failures instead of the nemesis, and their progress */
     bool standby;                 /* a pair of clusters instead (standby/pair.h) */
     bool equal_settings;          /* all nodes have the same ones, at every boot */
+    bool damage;                  /* disks damage what they hold (atlas.h), whatever the seed */
     bool calm;                    /* no faults */
     bool trace;
 };

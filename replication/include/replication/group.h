@@ -132,6 +132,7 @@ struct key_range {
 
 struct group_fsm {
     bool withholds_state;  /* while the state machine sets it, no install is offered */
+    bool lacks_state;      /* replication/damage.h */
     struct status *failed; /* NULL, or why apply() could not */
     /* Adds the entries' effect to the batch, which the host writes (with the applied index) right
      * after the call. Reads of the state store see what earlier calls wrote. What it cannot do it
@@ -155,6 +156,8 @@ struct group_fsm {
                            size_t count);
     /* The group has woken up: see group_is_asleep(). Must not call the group. May be NULL. */
     void (*woke)(struct group_fsm *fsm);
+    /* At each tick while it lacks its state or has a hole. Must not call the group. May be NULL. */
+    void (*damaged)(struct group_fsm *fsm);
 };
 
 /* ---- groups ---- */

@@ -1,0 +1,22 @@
+/* The inside of replication/damage.h. */
+#ifndef REPLICATION_DAMAGE_IMPL_H
+#define REPLICATION_DAMAGE_IMPL_H
+
+#include "group_impl.h"
+
+/* Takes the error of a hole that applying has met. Returns it unless the replica can wait for a snapshot. */
+struct status *damage_excuse(struct group *g, struct status *st) STATUS_MUST_CHECK;
+/* After the log was loaded at a start. Fails if the only voter lacks its state. */
+struct status *damage_open(struct group *g) STATUS_MUST_CHECK;
+/* Has the state machine load the snapshot that the leader of that term has sent. */
+void damage_reload(struct group *g, uint64_t term);
+/* Whether this replica has asked for the snapshot of that session, which it then takes at any index. */
+bool damage_wants_session(const struct group *g, uint64_t session);
+/* At the leader: a member asks for a snapshot. */
+void damage_state_wanted(struct group *g, uint64_t node_id, const struct wire_message *m);
+void damage_tick_group(struct group *g);
+/* A damaged leader cannot send a snapshot, so an intact member that is away must find its entries in the log. */
+bool damage_keeps_logs(const struct group_host *h, uint64_t bytes_max);
+void damage_tick_host(struct group_host *h);
+
+#endif
