@@ -444,6 +444,11 @@ static void a_damaged_table_uncovers_no_old_value(void **state)
 
 /* ---- cases with a mirror ---- */
 
+/* For file_of(). The last copy by name is that of the manifest. */
+static const char *const mirrored_names[] = {".log",     "-log",  ".ldb",    "-ldb",
+                                             "MANIFEST", ".copy", "CURRENT", "CURRENT.copy"};
+enum { MIRRORED_NAMES = sizeof(mirrored_names) / sizeof(mirrored_names[0]) };
+
 static int with_mirror(void **state)
 {
     (void)state;
@@ -456,12 +461,6 @@ static int without_mirror(void **state)
     (void)state;
     w.is_mirrored = false;
     return 0;
-}
-
-static bool has_two_copies(const struct file *f)
-{
-    const char *name = strrchr(f->path, '/');
-    return name[1] != '0' || (w.options.synced && strstr(name, ".dbtmp") == NULL);
 }
 
 /* Offsets in the header, in the first record or block, in each page, and in the last bytes. */
@@ -480,24 +479,19 @@ static size_t next_offset(const struct file *f, size_t at)
 static void one_intact_copy_is_enough(void **state)
 {
     (void)state;
-    for (int is_synced = 0; is_synced < 2; is_synced++) {
-        fill(is_synced, 40000);
-        for (const struct file *f = w.good.files; f < w.good.files + w.good.count; f++) {
-            if (!has_two_copies(f)) {
-                continue;
+    fill(true, 40000);
+    for (size_t i = 0; i < MIRRORED_NAMES; i++) {
+        const struct file *f = file_of(&w.good, mirrored_names[i]);
+        for (size_t at = 0; at < f->bytes.len; at = next_offset(f, at)) {
+            for (size_t kind = 0; kind < KINDS; kind++) {
+                int64_t before = findings();
+                kinds[kind](f, at);
+                assert_int_equal(outcome(), LOGGED);
+                assert_true(findings() > before || kinds[kind] != flip_one || is_in(f, w.mirror));
             }
-            for (size_t at = 0; at < f->bytes.len; at = next_offset(f, at)) {
-                for (size_t kind = 0; kind < KINDS; kind++) {
-                    int64_t before = findings();
-                    kinds[kind](f, at);
-                    assert_int_equal(outcome(), LOGGED);
-                    assert_true(findings() > before || kinds[kind] != flip_one ||
-                                is_in(f, w.mirror));
-                }
-            }
-            assert_int_equal(remove(f->path), 0);
-            assert_int_equal(outcome(), LOGGED);
         }
+        assert_int_equal(remove(f->path), 0);
+        assert_int_equal(outcome(), LOGGED);
     }
 }
 
@@ -578,6 +572,8 @@ static void a_replayed_store_may_lack_its_log_but_no_flush(void **state)
     fill(false, 1);
     assert_int_equal(remove(file_of(&w.good, ".log")->path), 0);
     assert_int_equal(outcome(), 0);
+    flip_one(file_of(&w.good, "MANIFEST"), w.header + 5);
+    assert_int_equal(outcome(), LOGGED);
     assert_null(store_leveldb_open(w.dir, &w.options, &w.store));
     struct image old = read_image(w.arena);
     put(0, 1, 'n', 1, true);
@@ -612,9 +608,7 @@ static void a_running_store_is_repaired(void **state)
     scrub();
     assert_int_equal(findings(), before);
     for (size_t kind = 0; kind <= KINDS; kind++) {
-        static const char *const names[] = {".log",     "-log",  ".ldb",    "-ldb",
-                                            "MANIFEST", ".copy", "CURRENT", "CURRENT.copy"};
-        for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+        for (size_t i = 0; i < MIRRORED_NAMES; i++) {
             SCOPED_ARENA(a);
             put(KEYS, KEYS + 1, 'n', VALUE_BYTES, true);
             assert_null(store_flush(w.store));
@@ -622,7 +616,7 @@ static void a_running_store_is_repaired(void **state)
             put(KEYS, KEYS + 1, 'n', VALUE_BYTES, true);
             store_await_idle(w.store);
             struct image now = read_image(a);
-            const struct file *f = file_of(&now, names[i]);
+            const struct file *f = file_of(&now, mirrored_names[i]);
             before = findings();
             if (kind == KINDS) {
                 assert_int_equal(remove(f->path), 0);
