@@ -203,7 +203,7 @@ static struct status *flush_staging(const struct target *t, struct intake *in)
         tables_key(&key, t->group_id);
         TRY(put_number(t->store, buf_slice(&key), tables));
     }
-    return store_flush(t->store);
+    return store_sync_patches(t->store); /* It flushes, and no old hole can return over the staged keys. */
 }
 
 static struct status *ingest_tables(const struct target *t)

@@ -162,8 +162,8 @@ static void walk_make_durable(void *arg)
     if (store_batch_count(w->batch) > 0) {
         w->st = store_write(w->to, w->batch, !is_flushed);
     }
-    if (w->st == NULL && is_flushed) {
-        w->st = store_flush(w->to);
+    if (w->st == NULL && (is_flushed || store_has_unsynced_patches(w->to))) {
+        w->st = store_sync_patches(w->to); /* It flushes. No old hole may return over the copy. */
     }
 }
 
