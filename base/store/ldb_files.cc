@@ -197,17 +197,20 @@ Status WholeFiles::replace_range(Slice start, Slice end, const ldb_changes *chan
         if (from.compare(to) >= 0) {
             continue;
         }
-        auto range = added.emplace_back(std::make_shared<DeletedRange>());
+        auto range = std::make_shared<DeletedRange>();
+        added.push_back(range);
         uint8_t id[sizeof(uint64_t)];
         set_u64(id, next_id_++);
-        range->record_key = ldb_records_start().ToString().append(reinterpret_cast<char *>(id), sizeof(id));
+        range->record_key =
+            ldb_records_start().ToString().append(reinterpret_cast<char *>(id), sizeof(id));
         range->start = from.ToString();
         range->end = to.ToString();
         range->is_reused = changes != nullptr && changes->count > 0;
         std::string value;
         PutLengthPrefixedSlice(&value, from);
         PutLengthPrefixedSlice(&value, to);
-        ldb_changes_put(&batch, ours(range->record_key), ours(value.append(holes.data(), holes.size())));
+        ldb_changes_put(&batch, ours(range->record_key),
+                        ours(value.append(holes.data(), holes.size())));
     }
     if (changes != nullptr) {
         ldb_changes_walk(changes, append_change, &batch);

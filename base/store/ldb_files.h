@@ -181,7 +181,7 @@ class WholeFiles
     Damage *const damage_;
     std::atomic<bool> has_ranges_{false}, is_stopping_{false};
 
-    std::mutex deleting_; /* is held from the write of a record until its range is listed */
+    std::mutex deleting_;  /* is held from the write of a record until its range is listed */
     uint64_t next_id_ = 1; /* It guards this too. */
 
     /* The database's mutex guards these. */

@@ -180,7 +180,9 @@ struct TableFile {
                                    footer->metaindex_handle().size()) > file_size) {
                 s = Status::Corruption(stored().path, "its footer is damaged");
             }
-            return s.ok() ? read_block(file, {footer->index_handle(), {}}, &index) : s;
+            Place place;
+            static_cast<BlockHandle &>(place) = footer->index_handle();
+            return s.ok() ? read_block(file, place, &index) : s;
         };
         Status s = read_by(&StoredTable::Read);
         s = stored().damage->may_absorb(s) ? read_by(&StoredTable::read_again) : s;
@@ -421,14 +423,16 @@ Status Table::Open(const Options &options, RandomAccessFile *file, uint64_t file
     Footer footer;
     bool is_lost = rep->is_lost(Damage::WHOLE_FILE);
     Status s = is_lost ? Status() : rep->read_index(file_size, &footer);
-    if (is_lost || (!s.ok() && stored->damage->lose(stored->number, nullptr, Damage::WHOLE_FILE, s))) {
+    if (is_lost ||
+        (!s.ok() && stored->damage->lose(stored->number, nullptr, Damage::WHOLE_FILE, s))) {
         rep->index = empty_block();
         s = Status::OK();
     } else if (s.ok()) {
         rep->data_end = footer.metaindex_handle().offset();
         rep->slots.resize(rep->index->count);
         bool has_filters = ldb_shape_wants_filters(rep->shape, stored->number);
-        s = rep->read_names(has_filters ? options.filter_policy : nullptr, footer.metaindex_handle());
+        s = rep->read_names(has_filters ? options.filter_policy : nullptr,
+                            footer.metaindex_handle());
     }
     if (s.ok()) {
         ldb_shape_count_index(rep->shape, rep->memory_bytes());

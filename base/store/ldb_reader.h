@@ -17,7 +17,7 @@ namespace leveldb
 {
 class Damage;
 class MemTable;
-}
+} // namespace leveldb
 
 /* Every file that the library opens for reading at random is one of these. */
 struct StoredTable : leveldb::RandomAccessFile {

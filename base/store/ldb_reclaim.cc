@@ -158,10 +158,11 @@ Status WholeFiles::scrub(store_scrub *pass, size_t bytes)
     Files files;
     for (int level = 0; level < config::kNumLevels; level++) {
         for (const FileMetaData *file : files_of_level(version, level)) {
-            FileMetaData &copy = files.emplace_back(); /* Reads change the other fields. */
+            FileMetaData copy; /* Reads change the other fields. */
             copy.number = file->number;
             copy.file_size = file->file_size;
             copy.largest = file->largest;
+            files.push_back(copy);
         }
     }
     Status s = damage_->scrub(std::move(files), pass, bytes);
@@ -405,11 +406,12 @@ Status WholeFiles::delete_records(const RangeList &ranges)
             return s;
         }
         SharedRanges known = this->ranges();
-        std::copy_if(stored.begin(), stored.end(), std::back_inserter(doomed), [&](const auto &one) {
-            return std::none_of(known->begin(), known->end(), [&](const auto &other) {
-                return one->record_key == other->record_key;
-            });
-        });
+        std::copy_if(stored.begin(), stored.end(), std::back_inserter(doomed),
+                     [&](const auto &one) {
+                         return std::none_of(known->begin(), known->end(), [&](const auto &other) {
+                             return one->record_key == other->record_key;
+                         });
+                     });
     }
     ldb_changes changes = {};
     for (const auto &range : doomed) {
