@@ -214,6 +214,11 @@ static void open_table(struct input *in, uint8_t number, struct slice index_plac
 {
     SCOPED_BUF(index);
     struct store_table *t = &in->tables[in->file_count];
+    struct reader r;
+    reader_init(&r, index_place);
+    (void)read_varint(&r);
+    (void)read_varint(&r);
+    index_place.len -= reader_left(&r); /* The footer's padding is no checksum. */
     ASSERT(store_table_open(in->shared, paths[number], t) == 0);
     in->indexes[in->file_count++] =
         store_table_block(t, index_place, &index) ? ldb_block_decode(buf_slice(&index)) : NULL;
