@@ -17,7 +17,7 @@ from pieces import FIRST_SEED, RESULTS, ROOT, TABLE, parse_table, rows
 class Runner(unittest.TestCase):
     def start(self, *table):
         self.root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
-        for folder in "test/long", "test/costs":
+        for folder in "test/long", "test/lib":
             shutil.copytree(ROOT / folder, self.root / folder, ignore=shutil.ignore_patterns("*.txt"))
         (self.root / TABLE).write_text("\n".join(table))
         (self.root / ".gitignore").write_text("build\ntrace\n__pycache__\n")

@@ -297,7 +297,7 @@ def client_that_does_not_read(world):
     for event, error in ("cancel", None), ("terminate", "08007"), ("close", None):
         client = WireClient(world.cluster, Case([], ["UPDATE plain SET s = 'sent' RETURNING repeat('x', 6000000)"]))
         client.wire.send(*client.messages)
-        await_that(lambda: watcher.rows("SELECT s FROM plain WHERE s <> 'sent'"), "the commit")
+        await_that(lambda: not watcher.rows("SELECT s FROM plain WHERE s <> 'sent'"), "the commit")
         if event == "cancel":
             client.wire.cancel(port)
         elif event == "terminate":
