@@ -28,6 +28,7 @@
 #include "base/log.h"
 #include "base/scoped.h"
 #include "base/store/holes.h"
+#include "base/store/range.h"
 #include "branch/base_records.h"
 #include "loops_impl.h"
 #include "metadata/server.h"
