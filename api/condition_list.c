@@ -104,6 +104,23 @@ const struct condition conditions[CONDITION_COUNT] = {
         .remedy = "Run \"sherd check --replicas\", and follow the manual.",
         .page = "operating/check.md#replicas-that-differ",
         .pages = true, .expression = "max by (job) (sherd_replicas_differ) > 0"},
+    [CONDITION_FILE_DAMAGED] = {
+        .name = "FileDamaged", .severity = SEVERITY(WARNING), .source = CONDITION_OF_NODE, .tag = "DAMAGE",
+        .counted = "damaged files that are not repaired",
+        .remedy = "The node repairs the file as soon as it reaches a good copy, so start all nodes, and finish any upgrade. "
+                  "Do not delete the file. If no good copy is left, restore a backup.",
+        .page = "operating/check.md#damaged-files",
+        .pages = true, .delay = "1m"},
+    [CONDITION_FILE_REPAIRED] = {
+        .name = "FileRepaired", .severity = SEVERITY(NOTICE), .source = CONDITION_OF_NODE,
+        .counted = "files that were repaired within the last day",
+        .remedy = "Nothing was lost. Look for disk errors in the kernel's log, and for programs that change the data directory.",
+        .page = "operating/check.md#damaged-files"},
+    [CONDITION_DISK_FAILING] = {
+        .name = "DiskFailing", .severity = SEVERITY(NOTICE), .source = CONDITION_OF_NODE,
+        .counted = "disks with three or more repairs within the last day",
+        .remedy = "Replace the node's disk. Meanwhile the node avoids leadership, if most other nodes have sound disks.",
+        .page = "operating/nodes.md"},
     [CONDITION_RESCUE_UNDER_WAY] = {
         .name = "RescueUnderWay", .severity = SEVERITY(CRITICAL), .source = CONDITION_OF_CLUSTER,
         .counted = "unfinished rescues",

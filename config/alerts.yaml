@@ -88,6 +88,22 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Groups with replicas that differ: {{ $value }}. Run \"sherd check --replicas\", and follow the manual. See docs/operating/check.md#replicas-that-differ."
+      - alert: SherdFileDamaged
+        expr: max without (name) (sherd_condition{name="FileDamaged"}) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Damaged files that are not repaired: {{ $labels.instance }}. The node repairs the file as soon as it reaches a good copy, so start all nodes, and finish any upgrade. Do not delete the file. If no good copy is left, restore a backup. See docs/operating/check.md#damaged-files."
+      - alert: SherdFileRepaired
+        expr: max without (name) (sherd_condition{name="FileRepaired"}) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "Files that were repaired within the last day: {{ $labels.instance }}. Nothing was lost. Look for disk errors in the kernel's log, and for programs that change the data directory. See docs/operating/check.md#damaged-files."
+      - alert: SherdDiskFailing
+        expr: max without (name) (sherd_condition{name="DiskFailing"}) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "Disks with three or more repairs within the last day: {{ $labels.instance }}. Replace the node's disk. Meanwhile the node avoids leadership, if most other nodes have sound disks. See docs/operating/nodes.md."
       - alert: SherdRescueUnderWay
         expr: max by (job) (sherd_condition{name="RescueUnderWay"}) > 0
         labels: {severity: critical}

@@ -4,11 +4,14 @@
 
 #include "assess.h"
 #include "base/check.h"
+#include "base/store/all.h"
+#include "base/turn.h"
 #include "metadata/by_hand.h"
 #include "metadata/replica_check.h"
 #include "quorum.h"
 #include "router/login_trial.h"
 #include "router/row_key.h"
+#include "scrub.h"
 #include "security.h"
 #include "verdict/verdict.h"
 
@@ -323,6 +326,33 @@ static struct status *check_replicas(struct fiber *f, struct rpc_context *ctx, c
                              (Sherd__V1__CheckReplicasReply **)out_reply);
 }
 
+static struct status *scrub_nodes(struct fiber *f, struct rpc_context *ctx, const void *request,
+                                  void **out_reply, void *handler_ctx)
+{
+    (void)request;
+    TRY(may_ask(handler_ctx, FEATURE_REPAIRS));
+    return scrub_cluster(f, handler_ctx, ctx->arena, (Sherd__V1__ScrubNodesReply **)out_reply);
+}
+
+static void flush_aside(void *out_status)
+{
+    *(struct status **)out_status = stores_flush();
+}
+
+static struct status *flush(struct fiber *f, struct rpc_context *ctx, const void *request,
+                            void **out_reply, void *handler_ctx)
+{
+    (void)request;
+    const struct node *n = handler_ctx;
+    if (!n->is_up) {
+        return starting();
+    }
+    struct status *st = NULL;
+    turn_on_thread(f, flush_aside, &st);
+    *out_reply = empty(ctx);
+    return st;
+}
+
 static struct status *test_login(struct fiber *f, struct rpc_context *ctx, const void *request,
                                  void **out_reply, void *handler_ctx)
 {
@@ -350,6 +380,8 @@ static const struct {
     {"/sherd.v1.Admin/Rescue", &sherd__v1__meta_rescue_request__descriptor, rescue},
     {"/sherd.v1.Admin/CheckReplicas", &sherd__v1__check_replicas_request__descriptor,
      check_replicas},
+    {"/sherd.v1.Admin/ScrubNodes", &sherd__v1__scrub_nodes_request__descriptor, scrub_nodes},
+    {"/sherd.v1.Admin/Flush", &sherd__v1__flush_request__descriptor, flush},
     {"/sherd.v1.Admin/ChangeNode", &sherd__v1__meta_node_request__descriptor, change_node},
     {"/sherd.v1.Admin/ClusterStatus", &sherd__v1__cluster_status_request__descriptor,
      cluster_status},

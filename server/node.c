@@ -17,6 +17,7 @@
 #include "node_space.h"
 #include "node_stores.h"
 #include "quorum.h"
+#include "scrub.h"
 #include "security.h"
 #include "sockets.h"
 
@@ -641,6 +642,7 @@ struct status *node_start(struct fiber *f, struct node *n)
         peer_link_tcp_spread(n->peers);
     }
     node_space_start(n);
+    scrub_start(n);
     TRY(enter(f, n));
     TRY(crashes_start(n));
     verdict_start(f, n);
@@ -674,6 +676,7 @@ void node_stop(struct fiber *f, struct node *n)
     n->is_stopping = true;
     space_allow_waits(false);
     health_watch_stop(n);
+    scrub_stop(f, n);
     console_stop(f, n->console);
     struct pgwire *pgwire = n->pgwire;
     n->pgwire = NULL;

@@ -56,6 +56,7 @@ struct node {
     struct identity_keeper *keeper;
     struct node_encryption *encryption; /* or NULL */
     struct log_sweep *log_sweep;        /* or NULL */
+    struct scrubber *scrubber;          /* or NULL */
     struct space_keeper *space;         /* or NULL */
     bool hears_of_low_nodes;
     bool is_disk_avoided;               /* as the metadata leader last said */

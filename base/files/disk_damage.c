@@ -28,6 +28,24 @@ static int64_t now_ms(void)
     return (int64_t)(clock_ns(CLOCK_REALTIME) / 1000000);
 }
 
+static struct metric *damaged_files(void)
+{
+    return metric_counter("sherd_damaged_files_total", NULL,
+                          "Files in which this node has found damage");
+}
+
+static struct metric *repaired_files(void)
+{
+    return metric_counter("sherd_repaired_files_total", NULL,
+                          "Damaged files that this node has repaired");
+}
+
+void damage_add_metrics(void)
+{
+    (void)damaged_files();
+    (void)repaired_files();
+}
+
 /* The link to the file's open incident, or else the last link. */
 static struct incident **link_to_open(const char *path)
 {
@@ -67,9 +85,7 @@ void damage_found(const char *path, const char *what)
     pthread_mutex_unlock(&incidents.mutex);
     if (is_new) {
         LOGW("store", "\"%s\" is damaged: %s", path, what);
-        metric_add(metric_counter("sherd_damaged_files_total", NULL,
-                                  "Files in which this node has found damage"),
-                   1);
+        metric_add(damaged_files(), 1);
     }
 }
 
@@ -86,9 +102,7 @@ void damage_repaired(const char *path)
     pthread_mutex_unlock(&incidents.mutex);
     if (open != NULL) {
         LOGW("store", "the damage in \"%s\" is repaired, and nothing was lost", path);
-        metric_add(metric_counter("sherd_repaired_files_total", NULL,
-                                  "Damaged files that this node has repaired"),
-                   1);
+        metric_add(repaired_files(), 1);
     }
 }
 

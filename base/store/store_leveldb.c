@@ -290,7 +290,7 @@ struct status *store_leveldb_open(const char *path, const struct store_options *
     s->base.shape = ldb_env_shape(s->env);
     store_set_whole_files_bytes(&s->base, store_whole_files_bytes(&s->base));
     s->base.cache = ldb_cache_of(s->db);
-    store_list_add(&s->entry, &s->base);
+    store_list_add(&s->entry, &s->base, s->path);
     *out_store = &s->base;
     return NULL;
 }

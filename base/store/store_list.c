@@ -16,9 +16,10 @@ static struct {
     struct list all;
 } stores = {PTHREAD_MUTEX_INITIALIZER, PTHREAD_COND_INITIALIZER, {&stores.all, &stores.all}};
 
-void store_list_add(struct store_entry *e, struct store *s)
+void store_list_add(struct store_entry *e, struct store *s, const char *path)
 {
     e->store = s;
+    e->path = path;
     pthread_mutex_lock(&stores.mutex);
     list_push_back(&stores.all, &e->link);
     pthread_mutex_unlock(&stores.mutex);
@@ -34,7 +35,8 @@ void store_list_remove(struct store_entry *e)
     pthread_mutex_unlock(&stores.mutex);
 }
 
-static struct status *visit(struct status *(*fn)(struct store *s, const void *arg), const void *arg)
+struct status *stores_visit(struct status *(*fn)(struct store *s, const char *path, void *ctx),
+                            void *ctx)
 {
     struct status *st = NULL;
     pthread_mutex_lock(&stores.mutex);
@@ -42,7 +44,7 @@ static struct status *visit(struct status *(*fn)(struct store *s, const void *ar
         struct store_entry *e = LIST_ITEM(it, struct store_entry, link);
         e->users++;
         pthread_mutex_unlock(&stores.mutex);
-        st = fn(e->store, arg);
+        st = fn(e->store, e->path, ctx);
         pthread_mutex_lock(&stores.mutex);
         e->users--;
         pthread_cond_broadcast(&stores.unused);
@@ -51,25 +53,27 @@ static struct status *visit(struct status *(*fn)(struct store *s, const void *ar
     return st;
 }
 
-static struct status *flush(struct store *s, const void *unused)
+static struct status *flush(struct store *s, const char *path, void *ctx)
 {
-    (void)unused;
+    (void)path;
+    (void)ctx;
     return store_flush(s);
 }
 
 struct status *stores_flush(void)
 {
-    return visit(flush, NULL);
+    return stores_visit(flush, NULL);
 }
 
-static struct status *begin_mirror(struct store *s, const void *data_dir)
+static struct status *begin_mirror(struct store *s, const char *path, void *data_dir)
 {
-    return store_begin_mirror(s, data_dir);
+    (void)path;
+    return store_begin_mirror(s, *(const char **)data_dir);
 }
 
 struct status *stores_begin_mirrors(const char *data_dir)
 {
-    return visit(begin_mirror, data_dir);
+    return stores_visit(begin_mirror, (void *)&data_dir);
 }
 
 static bool is_depleted_and_early(void *until_ms)
@@ -77,8 +81,9 @@ static bool is_depleted_and_early(void *until_ms)
     return monotonic_ms() < *(const uint64_t *)until_ms && space_measure().level >= SPACE_DEPLETED;
 }
 
-static struct status *compact(struct store *s, const void *ms)
+static struct status *compact(struct store *s, const char *path, void *ms)
 {
+    (void)path;
     uint64_t until_ms = monotonic_ms() + *(const uint64_t *)ms;
     if (is_depleted_and_early(&until_ms)) {
         ldb_compact_range(s->db, slice_make(NULL, 0), slice_make(NULL, 0), is_depleted_and_early,
@@ -89,5 +94,5 @@ static struct status *compact(struct store *s, const void *ms)
 
 void stores_compact_while_depleted(uint64_t ms)
 {
-    status_free(visit(compact, &ms));
+    status_free(stores_visit(compact, &ms));
 }

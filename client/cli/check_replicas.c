@@ -1,9 +1,9 @@
 /* See check_replicas.h. The shards are checked one after the other, with one call each. */
 #include "check_replicas.h"
 
+#include "api/conditions.h"
 #include "base/scoped.h"
 #include "cli.h"
-#include "cluster.h"
 
 #include <inttypes.h>
 
@@ -13,7 +13,8 @@ enum {
     METADATA_GROUP = 1, /* in place of a shard id */
     STATUS_MS = 10000,
     SHARD_MS = 3600 * 1000, /* The server gives up on a replica that does not answer. */
-    TRIES = 3,              /* of a shard that is split or moved meanwhile */
+    SCRUB_MS = 7 * 24 * 3600 * 1000,
+    TRIES = 3, /* of a shard that is split or moved meanwhile */
 };
 
 struct totals {
@@ -155,11 +156,77 @@ static int check_metadata(const char *host, uint16_t port, bool is_required)
     return EXIT_FAILED;
 }
 
-int check_replicas(const char *host, uint16_t port, uint64_t only_shard)
+struct status *check_scrub_nodes(const char *host, uint16_t port, struct arena *a,
+                                 Sherd__V1__ScrubNodesReply **out)
 {
-    if (only_shard == METADATA_GROUP) {
-        return check_metadata(host, port, true);
+    Sherd__V1__ScrubNodesRequest q = SHERD__V1__SCRUB_NODES_REQUEST__INIT;
+    return cluster_call(host, port, SCRUB_MS, "/sherd.v1.Admin/ScrubNodes", &q,
+                        &sherd__v1__scrub_nodes_reply__descriptor, a, (void **)out);
+}
+
+static void print_sentences(char *const *sentences, size_t count)
+{
+    for (size_t i = 0; i < count; i++) {
+        cluster_print_escaped(sentences[i]);
+        printf("\n");
     }
+}
+
+/* Returns an exit code. Whether a node that is down matters is for the comparison of replicas to say. */
+static int print_scrubs(const Sherd__V1__ScrubNodesReply *reply)
+{
+    size_t checked = 0, repaired = 0, damaged = 0;
+    uint64_t bytes = 0;
+    bool is_incomplete = false;
+    for (size_t i = 0; i < reply->n_nodes; i++) {
+        const Sherd__V1__NodeScrub *x = reply->nodes[i];
+        if (x->result == NULL) {
+            printf("the files of node %" PRIu64 " were not checked: %s\n", x->node_id, x->problem);
+            is_incomplete |= !x->is_down;
+            continue;
+        }
+        print_sentences(x->result->repaired, x->result->n_repaired);
+        print_sentences(x->result->damaged, x->result->n_damaged);
+        checked++;
+        repaired += x->result->n_repaired;
+        damaged += x->result->n_damaged;
+        bytes += x->result->bytes;
+    }
+    if (damaged > 0) {
+        printf("  %s\n", conditions[CONDITION_FILE_DAMAGED].remedy);
+    }
+    char size[32];
+    printf("nodes whose files were read: %zu (%s), files repaired: %zu, still damaged: %zu\n",
+           checked, cluster_bytes_text(bytes, size, sizeof(size)), repaired, damaged);
+    if (damaged > 0) {
+        return EXIT_FAILED;
+    }
+    return is_incomplete ? EXIT_USAGE : EXIT_OK;
+}
+
+/* Returns an error only if no shard could be checked either. */
+static struct status *check_files(const char *host, uint16_t port, int *out_code)
+{
+    SCOPED_ARENA(a);
+    Sherd__V1__ScrubNodesReply *reply = NULL;
+    struct status *st = check_scrub_nodes(host, port, a, &reply);
+    if (st == NULL) {
+        *out_code = print_scrubs(reply);
+    } else if (status_is(st, STATUS_DENIED) || strcmp(st->sqlstate, "08001") == 0) {
+        return st;
+    } else {
+        bool is_old = status_is(st, STATUS_UNSUPPORTED);
+        printf("the files of the nodes were not checked: %s\n",
+               is_old ? "that needs cluster version 12" : st->message);
+        *out_code = is_old ? EXIT_OK : EXIT_USAGE;
+        status_free(st);
+    }
+    (void)fflush(stdout);
+    return NULL;
+}
+
+static int compare_rows(const char *host, uint16_t port, uint64_t only_shard)
+{
     struct totals totals = {0};
     struct status *st = only_shard != 0 ? check_shard(host, port, only_shard, &totals)
                                         : check_all(host, port, &totals);
@@ -177,4 +244,19 @@ int check_replicas(const char *host, uint16_t port, uint64_t only_shard)
         return EXIT_FAILED;
     }
     return totals.unchecked > 0 ? EXIT_USAGE : metadata_code;
+}
+
+int check_replicas(const char *host, uint16_t port, uint64_t only_shard)
+{
+    if (only_shard != 0) {
+        return only_shard == METADATA_GROUP ? check_metadata(host, port, true)
+                                            : compare_rows(host, port, only_shard);
+    }
+    int files_code = EXIT_OK;
+    struct status *st = check_files(host, port, &files_code);
+    if (st != NULL) {
+        return report(st, EXIT_USAGE);
+    }
+    int rows_code = compare_rows(host, port, 0);
+    return files_code == EXIT_FAILED || rows_code == EXIT_OK ? files_code : rows_code;
 }

@@ -12,6 +12,10 @@
 /* Replaces the text with a list of the names that match no table, and logs it if it has changed. */
 void audited_tables_check(const struct node *n, struct buf *io_missing);
 
+/* ---- damaged_files.c ---- */
+
+void damaged_files_judge(const struct node *n, struct diagnosis *l);
+
 /* ---- records.c ---- */
 
 /* Lists the archives in the status, and adds the findings that need this node's copy of the metadata. */

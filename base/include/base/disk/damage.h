@@ -12,6 +12,8 @@ struct damage {
     int64_t found_ms, repaired_ms; /* wall clock times; the second is 0 until the repair */
 };
 
+/* Makes the counters appear before the first damage. */
+void damage_add_metrics(void);
 /* A file that is listed and not yet repaired keeps its entry. `what` must not quote a key or a row. */
 void damage_found(const char *path, const char *what);
 /* Does nothing unless the file is listed as damaged. */
