@@ -1,6 +1,7 @@
 /* See disks.h. */
 #include "disks.h"
 
+#include "api/conditions.h"
 #include "base/log.h"
 #include "base/mem.h"
 
@@ -12,6 +13,7 @@
 struct meta_disk {
     Sherd__V1__DiskStatus status; /* its two texts are allocated */
     bool is_suspect;
+    bool reports_repairs, is_failing;
 };
 
 void meta_disk_forget(struct meta_node_seen *seen)
@@ -24,11 +26,16 @@ void meta_disk_forget(struct meta_node_seen *seen)
     }
 }
 
+static bool has_living_replicas(struct meta_server *s, const struct meta_node_seen *n)
+{
+    return n->replica_count + n->metadata.replica_id != 0 && meta_node_alive(s, n->node_id);
+}
+
 static void judge(struct meta_server *s, struct meta_disk *d)
 {
     size_t nodes = 0, good = 0, proven = 0;
     for (const struct meta_node_seen *n = s->seen; n < s->seen + s->seen_count; n++) {
-        if (n->replica_count + n->metadata.replica_id == 0 || !meta_node_alive(s, n->node_id)) {
+        if (!has_living_replicas(s, n)) {
             continue;
         }
         const Sherd__V1__DiskStatus *x = n->disk != NULL ? &n->disk->status : NULL;
@@ -44,8 +51,20 @@ static void judge(struct meta_server *s, struct meta_disk *d)
                                              (d->status.state != RECOVERING && 2 * proven > nodes));
 }
 
+static bool are_most_disks_sound(struct meta_server *s)
+{
+    size_t nodes = 0, sound = 0;
+    for (const struct meta_node_seen *n = s->seen; n < s->seen + s->seen_count; n++) {
+        if (has_living_replicas(s, n)) {
+            nodes++;
+            sound += n->disk == NULL || !n->disk->reports_repairs;
+        }
+    }
+    return 2 * sound > nodes;
+}
+
 void meta_disk_take(struct meta_server *s, struct meta_node_seen *seen,
-                    const Sherd__V1__DiskStatus *report)
+                    const Sherd__V1__DiskStatus *report, const Sherd__V1__NodeHealth *health)
 {
     meta_disk_forget(seen);
     if (report == NULL) {
@@ -57,6 +76,9 @@ void meta_disk_take(struct meta_server *s, struct meta_node_seen *seen,
     d->status.path = mem_strdup(report->path);
     d->status.key_id = mem_strdup(report->key_id);
     d->status.is_avoided = report->is_avoided && report->state != GOOD;
+    d->reports_repairs = health != NULL && condition_total(health->findings, health->n_findings,
+                                                           CONDITION_DISK_FAILING) > 0;
+    d->is_failing = d->reports_repairs && are_most_disks_sound(s);
     if (report->state != GOOD) {
         judge(s, d);
     }
@@ -88,5 +110,11 @@ bool meta_disk_is_avoided(struct meta_server *s, uint64_t node_id)
 bool meta_disk_is_suspect(struct meta_server *s, uint64_t node_id)
 {
     const struct meta_node_seen *seen = meta_node_seen(s, node_id);
-    return seen != NULL && seen->disk != NULL && seen->disk->is_suspect;
+    return seen != NULL && seen->disk != NULL && (seen->disk->is_suspect || seen->disk->is_failing);
+}
+
+bool meta_disk_is_failing(struct meta_server *s, uint64_t node_id)
+{
+    const struct meta_node_seen *seen = meta_node_seen(s, node_id);
+    return seen != NULL && seen->disk != NULL && seen->disk->is_failing;
 }

@@ -353,6 +353,11 @@ static struct status *step(struct fiber *f, struct change *c)
              c->heir->node_id);
         return hand_over(f, c);
     }
+    if (c->heir != NULL && meta_disk_is_failing(c->s, c->s->options.node_id)) {
+        LOGW("scheduler", "node %" PRIu64 " will lead the metadata group: this node's disk is failing",
+             c->heir->node_id);
+        return hand_over(f, c);
+    }
     if (is_oracle_to_move(c)) {
         LOGI("scheduler",
              "node %" PRIu64

@@ -525,7 +525,7 @@ struct status *meta_handle_heartbeat(struct fiber *f, struct rpc_context *ctx, c
         seen->loop_cpu_us[i] = r->loop_cpu_us[i];
     }
     seen->metadata = r->metadata != NULL ? *r->metadata : (Sherd__V1__ReplicaStatus){0};
-    meta_disk_take(s, seen, r->disk);
+    meta_disk_take(s, seen, r->disk, r->health);
     reply->is_disk_avoided = meta_disk_is_avoided(s, r->node_id);
     if (r->is_catching_up && s->sched != NULL) {
         reply->replicas_behind = sched_replicas_behind(s->sched, seen, ctx->arena);

@@ -29,22 +29,24 @@
 #define BEHIND_S 3         /* heartbeats of two nodes are not of one moment */
 #define BEHIND_ENTRIES 64
 
+static uint64_t named_leader(struct meta_sched *m, const Sherd__V1__ShardDesc *d)
+{
+    uint64_t wished = place_wish(m, d).leader;
+    return wished != 0 ? wished : d->preferred_leader;
+}
+
 static bool can_take_over(struct meta_sched *m, const Sherd__V1__ShardDesc *d, uint64_t node_id)
 {
     const Sherd__V1__ReplicaDesc *r = sched_replica_on(d, node_id);
     return r != NULL && r->role == SHERD__V1__REPLICA_ROLE__REPLICA_VOTER &&
-           place_node_takes(m, node_id) && !meta_disk_is_suspect(m->server, node_id);
+           place_node_takes(m, node_id) &&
+           (!meta_disk_is_suspect(m->server, node_id) ||
+            (meta_disk_is_failing(m->server, node_id) && named_leader(m, d) == node_id));
 }
 
 static bool is_heard(struct meta_sched *m, uint64_t node_id)
 {
     return meta_node_silent_ms(m->server, node_id) <= SILENT_MS_MAX;
-}
-
-static uint64_t named_leader(struct meta_sched *m, const Sherd__V1__ShardDesc *d)
-{
-    uint64_t wished = place_wish(m, d).leader;
-    return wished != 0 ? wished : d->preferred_leader;
 }
 
 bool sched_may_lead(struct meta_sched *m, const Sherd__V1__ShardDesc *d, uint64_t node_id)
@@ -112,7 +114,8 @@ static uint64_t wanted_leader(struct meta_sched *m, const struct sched_shard *ss
     if (named != 0 && rule_may_lead(m, ss->desc, named)) {
         return named;
     }
-    if (!rule_may_lead(m, ss->desc, ss->leader_node)) {
+    if (!rule_may_lead(m, ss->desc, ss->leader_node) ||
+        meta_disk_is_failing(m->server, ss->leader_node)) {
         return choose_heir(m, ss, true);
     }
     bool is_pulled = ss->pulled_to != 0 && sched_may_balance(m->server) &&
