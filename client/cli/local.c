@@ -23,6 +23,7 @@
 #include "cli.h"
 #include "cluster.h"
 #include "grpc/health/v1/health.pb-c.h"
+#include "local_damage.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -841,6 +842,31 @@ static struct status *start(struct cluster *c, struct node *n)
     return NULL;
 }
 
+static struct status *damage_node(const struct cluster *c, const struct node *n)
+{
+    for (int i = 1; i <= c->node_count; i++) {
+        if (i != n->number && !is_removed(c, i) && !is_running(&c->nodes[i - 1])) {
+            return status_hint(
+                status_new(INVALID, "node %d is down, so this could hit the last good copy", i),
+                "Start it with \"sherd local start %d\".", i);
+        }
+    }
+    if (member_count(c) < LOCAL_DAMAGE_COPIES) {
+        return status_hint(
+            status_new(INVALID, "with fewer than three nodes, this could hit the last good copy"),
+            "\"sherd local add\" starts one more node.");
+    }
+    char *data_dir = node_path(c, n->number, "data");
+    int asked = is_running(n) ? n->number : first_member(c, n->number);
+    struct status *st = local_damage(&(struct local_damage){.node_id = (uint64_t)n->number,
+                                                            .is_running = is_running(n),
+                                                            .data_dir = data_dir,
+                                                            .host = LOOPBACK,
+                                                            .port = port_of(c, asked, PORT_GRPC)});
+    mem_free(data_dir);
+    return st;
+}
+
 /* Any node will do, because one that is drained or being removed accepts no session. */
 static struct status *check_answers(const struct cluster *c)
 {
@@ -923,7 +949,7 @@ static struct status *remove_node(struct cluster *c, struct node *n)
 
 struct arguments {
     const char *command;
-    long number; /* of kill, start and remove */
+    long number; /* of kill, start, damage and remove */
     const char *dir;
     long nodes; /* 0 = not given */
     long postgres; /* 15, 17, or 0 = not given */
@@ -1064,12 +1090,12 @@ static int parse(int argc, char **argv, struct arguments *a)
         }
     }
     if (optind == argc) {
-        return usage_error("local",
-                           "expected a subcommand: up, status, down, kill, start, add or remove");
+        return usage_error(
+            "local", "expected a subcommand: up, status, down, kill, start, damage, add or remove");
     }
     a->command = argv[optind++];
     bool has_number = strcmp(a->command, "kill") == 0 || strcmp(a->command, "start") == 0 ||
-                      strcmp(a->command, "remove") == 0;
+                      strcmp(a->command, "damage") == 0 || strcmp(a->command, "remove") == 0;
     bool is_known = has_number || strcmp(a->command, "up") == 0 || strcmp(a->command, "add") == 0 ||
                     strcmp(a->command, "status") == 0 || strcmp(a->command, "down") == 0;
     if (!is_known) {
@@ -1107,6 +1133,8 @@ int command_local(int argc, char **argv)
         st = kill_node(&c, &c.nodes[a.number - 1]);
     } else if (st == NULL && strcmp(a.command, "start") == 0) {
         st = start(&c, &c.nodes[a.number - 1]);
+    } else if (st == NULL && strcmp(a.command, "damage") == 0) {
+        st = damage_node(&c, &c.nodes[a.number - 1]);
     } else if (st == NULL && strcmp(a.command, "add") == 0) {
         st = add_node(&c);
     } else if (st == NULL && strcmp(a.command, "remove") == 0) {
