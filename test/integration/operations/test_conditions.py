@@ -32,6 +32,7 @@ from limits.test_survival import plant as set_failpoints
 from nodes import test_replica_check as replicas
 from nodes.test_regions import locality
 from nodes.test_rescue import rescue_metadata
+from nodes.test_scrub import damage_current, damage_row, load
 from nodes.test_signals import blocked
 from operations.test_backup_trials import site_with
 from operations.test_console import Api
@@ -627,6 +628,22 @@ def changed_geos(stack):
     query(db, "UPDATE t SET n = DEFAULT")
     expect(not query(db, "SELECT * FROM sherd_check()"), "the column is right")
     w.sees_no("GeosChanged")
+
+
+@causes("FileRepaired", "DiskFailing", "FileDamaged")
+def damaged_files(stack):
+    """Nobody reads these files but the scrubber."""
+    s, db, w = single(stack, {"storage.replica_check_interval": "1s"})
+    load(db, 300)
+    for count in 1, 2, 3:
+        expect(not w.console("DiskFailing"), "the disk is blamed too early")
+        damage_current(s)
+        w.sees("FileRepaired", f"node 1 has repaired {count} damaged file", "state/CURRENT")
+    w.sees("DiskFailing", "on node 1 keeps damaging files")
+    w.is_green()
+    name = damage_row(s, 150)
+    w.sees("FileDamaged", f'{name}" on node 1 is damaged')
+    expect_text(w.status("--check").stdout, f'{name}" on node 1')
 
 
 @causes("AuditTableMissing")

@@ -1,0 +1,109 @@
+#!/usr/bin/python3
+"""The scrubber's schedule, a disk that keeps failing, and `sherd local damage`. test_scrub.py [CASE...]"""
+import json
+import pathlib
+import sys
+
+from cluster import Cluster, query
+from server import Server, await_that, expect, expect_text, metric
+from servers import Servers
+from waiting import Failed
+from nodes.test_damage import Damage, admin, inflict
+from nodes.test_rescue import run
+
+COMPLETED = "sherd_scrub_completed_timestamp_seconds"
+
+
+def load(conn, rows):
+    query(conn, "CREATE TABLE t AS SELECT g AS id, 'row-' || g || '-' || repeat(md5(g::text), 30) AS v FROM generate_series(1, %s) g",
+          (rows,))
+
+
+def damage_row(server, number):
+    """Returns the file's name."""
+    admin(server, "Flush")
+    text = f"row-{number}-".encode()
+    path, = (path for path in pathlib.Path(server.data).glob("state*/*.ldb") if text in path.read_bytes())
+    inflict(path, Damage("flipped bit", path.read_bytes().index(text), b"R", False))
+    return path.name
+
+
+def damage_current(server):
+    """A new node replaces the file when it begins its mirrors."""
+    await_that(pathlib.Path(server.data, "mirror", "state", "CURRENT.copy").exists, "the node has mirrors")
+    pathlib.Path(server.data, "state", "CURRENT").write_text("wrong")
+
+
+def restarts_do_not_begin_anew(stack):
+    """The budget makes the node pause for seconds after each megabyte, and it is stopped in each of these pauses."""
+    s = stack.enter_context(Server(values={"storage.replica_check_interval": "0s", "storage.disk_mb_per_s": 1})).start()
+    expect([s.metric(name) for name in ("sherd_damaged_files_total", "sherd_repaired_files_total", COMPLETED)] == [0] * 3, "the metrics")
+    load(s.connect(), 3000)
+    admin(s, "Flush")
+    s.values["storage.replica_check_interval"] = "1s"
+    for starts in range(1, 30):
+        expect(s.stop() == 0, s.text())
+        s.start()
+        await_that(lambda: s.metric("sherd_disk_background_bytes_total") > 500000 or s.metric(COMPLETED), "the scrubber reads")
+        if completed := s.metric(COMPLETED):
+            break
+    expect(completed and starts > 1, f"after {starts} starts, the time of the last scrub is {completed}")
+    s.stop()
+    s.values["storage.replica_check_interval"] = "1d"
+    s.start()
+    await_that(lambda: s.metric(COMPLETED) >= completed, "the node remembers its last scrub")
+
+
+def a_failing_disk_does_not_lead(stack):
+    c = stack.enter_context(Servers(3, {"storage.replica_check_interval": "0s"}))
+    load(c.connect(1), 300)
+
+    def leaders():
+        status = json.loads(c.says("status --json", 0))
+        return status["metadata_leader"], status["shards"][0]["leader"]
+    await_that(lambda: c.sherd("check --replicas")[0] == 0, "the nodes reach each other")
+    node = leaders()[0]
+    c.says(f"shard lead 2 --node {node}", 0)
+    c.says("shard release 2", 0)
+    for _ in range(3):
+        damage_current(c[node])
+        c.says("check --replicas", 0, f"node {node}: ", 'CURRENT" was damaged, and is repaired', "files repaired: 1, still damaged: 0")
+    await_that(lambda: not {0, node} & {*leaders()}, "other nodes lead", tolerate=Failed, interval=0.2)
+    c.says(f"shard lead 2 --node {node}", 0)
+    await_that(lambda: c.sherd("status --check")[0] == 0, "the status passes", interval=0.2)
+
+
+def local_damage(stack):
+    c = stack.enter_context(Cluster())
+
+    def damage(node, code, *parts):
+        r = c.cli("local", "damage", str(node), "--dir", c.dir, check=False)
+        expect(r.returncode == code, r.stdout + r.stderr)
+        expect_text(r.stdout + r.stderr, *parts)
+
+    def await_repair(node):
+        await_that(lambda: c.cli("check", "--replicas", "-p", str(c.port + 1), check=False).returncode == 0 and
+                   metric(c.sql_port(node) + 3, "sherd_repaired_files_total") == 1, f"node {node} repairs its file", interval=0.2)
+    damage(1, 1, "no table file with rows", "Insert some rows")
+    load(c.connect(), 300)
+    await_that(lambda: c.cli("check", "--replicas", "-p", str(c.port + 1), check=False).returncode == 0, "all nodes have the rows")
+    for node in 1, 2, 3:  # Without a repair in between, these would hit all copies of one block.
+        damage(node, 0, f"Node {node} now has a flipped bit", ".ldb", "sherd check --replicas")
+    for node in 1, 2, 3:
+        await_repair(node)
+    c.kill(3)
+    damage(1, 1, "node 3 is down", "last good copy")
+    damage(3, 0, "sherd local start 3")
+    c.start(3)
+    await_repair(3)
+    expect(query(c.connect(3), "SELECT count(*) FROM t WHERE v = 'row-' || id || '-' || repeat(md5(id::text), 30)") == [(300,)], "the rows")
+
+
+def local_damage_of_the_only_copy(stack):
+    c = stack.enter_context(Cluster(nodes=1))
+    r = c.cli("local", "damage", "1", "--dir", c.dir, check=False)
+    expect(r.returncode == 1 and "last good copy" in r.stderr, r.stderr)
+
+
+if __name__ == "__main__":
+    sys.exit(run((restarts_do_not_begin_anew, a_failing_disk_does_not_lead, local_damage, local_damage_of_the_only_copy)))
