@@ -299,7 +299,8 @@ void install_offer(struct group *g, uint64_t node_id, uint64_t replica_id,
 void install_offer_unasked(struct group *g, uint64_t node_id, uint64_t replica_id, uint64_t session)
 {
     struct raft *r = &g->raft;
-    struct raft_snapshot *s = withholds_state(g) || is_under_way(g, replica_id) ? NULL : snapshot_now(g);
+    bool is_repeated = session != 0 && is_under_way(g, replica_id); /* That member goes on getting entries. */
+    struct raft_snapshot *s = withholds_state(g) || is_repeated ? NULL : snapshot_now(g);
     if (s == NULL) {
         return;
     }

@@ -99,9 +99,9 @@ static void a_new_one(struct fiber *f, struct world_node *n)
     OK(meta_wait_ready(f, n->client));
     assert_int_equal(meta_version(n->client)->now, VERSION_TO);
     OK(start(f, n, 1, VERSION_FROM, VERSION_TO));
-    fails(start(f, n, 2, 0, 0), "42501", "supports cluster versions 1 to 1, the cluster is at 11");
-    fails(start(f, n, 2, 12, 13), "42501",
-          "supports cluster versions 12 to 13, the cluster is at 11");
+    fails(start(f, n, 2, 0, 0), "42501", "supports cluster versions 1 to 1, the cluster is at 12");
+    fails(start(f, n, 2, 13, 14), "42501",
+          "supports cluster versions 13 to 14, the cluster is at 12");
     OK(start(f, n, 2, VERSION_FROM, VERSION_TO));
     OK(finish(f, n, 0, &version)); /* nothing to do */
     assert_int_equal(version, VERSION_TO);
