@@ -35,14 +35,14 @@ add_custom_target(sherd_static ALL DEPENDS ${CMAKE_BINARY_DIR}/lib/libsherd.a)
 sherd_executable(sherd
   SOURCES cli/sql_buffer.c cli/sql_complete.c cli/sql_connect.c cli/sql_output.c cli/sql_variables.c
           cli/main.c cli/sql.c cli/sql_commands.c cli/sql_copy.c cli/split.c cli/table.c cli/password.c cli/status.c
-          cli/check_replicas.c cli/cert.c cli/check.c cli/audit.c cli/local.c cli/login.c
+          cli/check_replicas.c cli/cert.c cli/check.c cli/audit.c cli/local/local.c cli/login.c
           cli/node.c cli/shard.c cli/rescue.c cli/backup.c cli/standby.c cli/upgrade.c
   LINK sherd::client sherd::archive sherd::api sherd::base PkgConfig::EDIT)
 target_include_directories(sherd PRIVATE ${CMAKE_CURRENT_SOURCE_DIR}/cli)
 sherd_link_in(sherd)
 target_sources(sherd PRIVATE
   cli/bisect.c cli/branch.c cli/branch_command.c cli/branch_diff.c cli/branch_script.c cli/changes.c cli/debug.c cli/quote.c
-  cli/extension/command.c cli/local_damage.c cli/recent_statements.c cli/rehearse.c cli/watch.c)
+  cli/extension/command.c cli/local/damage.c cli/recent_statements.c cli/rehearse.c cli/watch.c)
 target_sources(sherd PRIVATE
   cli/sql_arguments.c cli/sql_conditions.c cli/sql_describe.c cli/sql_encoding.c cli/sql_errors.c cli/sql_format.c
   cli/sql_input.c cli/sql_list.c cli/sql_result.c cli/sql_run.c cli/sql_signals.c cli/sql_terminal.c)

@@ -1,8 +1,8 @@
 /*
- * See local_damage.h. base/store/store_table.c has the format of tables. It is not used here, because the
+ * See damage.h. base/store/store_table.c has the format of tables. It is not used here, because the
  * command line is installed without the libraries of the store.
  */
-#include "local_damage.h"
+#include "damage.h"
 
 #include "api/conditions.h"
 #include "base/loop/system_clock.h"

@@ -22,8 +22,8 @@
 #include "cert.h"
 #include "cli.h"
 #include "cluster.h"
+#include "damage.h"
 #include "grpc/health/v1/health.pb-c.h"
-#include "local_damage.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
