@@ -118,7 +118,6 @@ struct hole_list *hole_list_create(void)
 {
     struct hole_list *l = MEM_NEW(struct hole_list);
     pthread_mutex_init(&l->patching, NULL);
-    pthread_mutex_init(&l->watching, NULL);
     pthread_mutex_init(&l->mutex, NULL);
     return l;
 }
@@ -129,7 +128,6 @@ void hole_list_destroy(struct hole_list *l)
         erase(l, 0);
     }
     pthread_mutex_destroy(&l->patching);
-    pthread_mutex_destroy(&l->watching);
     pthread_mutex_destroy(&l->mutex);
     mem_free(l->holes);
     mem_free(l);
@@ -193,12 +191,6 @@ void hole_list_add(struct hole_list *l, uint64_t file, struct slice start, struc
     pthread_mutex_unlock(&l->mutex);
     buf_deinit(&added.start);
     buf_deinit(&added.end);
-
-    pthread_mutex_lock(&l->watching);
-    if (l->found != NULL) {
-        l->found(l->found_ctx);
-    }
-    pthread_mutex_unlock(&l->watching);
 }
 
 void hole_list_add_past(struct hole_list *l, struct slice start, struct slice end)

@@ -23,9 +23,6 @@ struct hole_list {
     bool is_allowed;       /* atomic */
 
     pthread_mutex_t patching; /* It is held while the epoch is odd. */
-    pthread_mutex_t watching; /* guards the next two, and their call */
-    void (*found)(void *ctx);
-    void *found_ctx;
 
     pthread_mutex_t mutex; /* guards the rest */
     struct hole *holes;    /* in no order; they may overlap */

@@ -15,14 +15,6 @@ void store_allow_holes(struct store *s)
     __atomic_store_n(&s->holes->is_allowed, true, __ATOMIC_RELEASE);
 }
 
-void store_watch_holes(struct store *s, void (*found)(void *ctx), void *ctx)
-{
-    pthread_mutex_lock(&s->holes->watching);
-    s->holes->found = found;
-    s->holes->found_ctx = ctx;
-    pthread_mutex_unlock(&s->holes->watching);
-}
-
 struct status *store_hole_error(void)
 {
     return status_new(CORRUPT, HOLE_MESSAGE);

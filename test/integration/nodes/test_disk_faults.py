@@ -714,7 +714,7 @@ def rot_cases(rot):
                 if damage is zero and store == "state":
                     expect(note == "sound", "the Raft log has all that is gone")
                 if damage is flip_rows:
-                    expect(note != "sound", "the damage is not seen")
+                    expect(note == "sound", f"the rows are not repaired: {note}")
                 if damage in (flip_everywhere, os.unlink, cut) and kind in (".ldb", "MANIFEST", "CURRENT"):
                     expect(note != "sound" or store == "state", f"the damage is not seen: {note}")
                 return note

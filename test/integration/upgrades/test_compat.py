@@ -3,6 +3,7 @@
 of test/compat (its README tells what is in them)."""
 import os
 import re
+import shutil
 import struct
 import subprocess
 import sys
@@ -248,6 +249,15 @@ def extensions():
         nothing_is_damaged(c.connect_retry(1, database="shop"))
 
 
+def repairs():
+    """Its hole stays, and its mirror replaces the Raft log."""
+    c = Stored("repairs", "one-node.tar.xz", nodes=1)
+    shutil.rmtree(f"{c.dir}/node1/data/raft")
+    with c:
+        c.connect_retry(1)
+        check(c, "repairs", 1)
+
+
 def finds_all_rows(conn, ids):
     """By each index of the table place, and without any."""
     for index, document in ("by_name", "to_tsvector('english', name)"), ("by_words", "words"), ("by_kept", "kept"):
@@ -434,4 +444,5 @@ if __name__ == "__main__":
     cases.append(("the branches of 0.10.0", branches))
     cases.append(("the archive and the large catalog change of 0.11.0", archives))
     cases.append(("the added extensions of 0.11.0", extensions))
+    cases.append(("the mirror and the hole of format 14", repairs))
     sys.exit(run_cases([c for c in cases if wanted in c[0]]))

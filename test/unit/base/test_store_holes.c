@@ -53,7 +53,6 @@ static struct {
     struct view now, views[VIEWS];
     uint32_t writes;
     struct rng rng;
-    atomic_uint found;
     bool is_racing; /* Another thread may close a hole at any time. */
 } w;
 
@@ -183,12 +182,6 @@ static void flip(const char *path, off_t offset)
     close(fd);
 }
 
-static void count_hole(void *ctx)
-{
-    (void)ctx;
-    w.found++;
-}
-
 static void open_store(void)
 {
     if (w.disk != NULL) {
@@ -200,7 +193,6 @@ static void open_store(void)
     store_set_whole_files_bytes(w.store, 64 << 10);
     store_set_sizes(w.store, &(struct store_sizes){.file_divisor = 64, .plain_bytes = 100 << 10});
     store_hot_enable(w.store, 1 << 20, 1);
-    store_watch_holes(w.store, count_hole, NULL);
 }
 
 static void drop_view(struct view *v)
@@ -246,7 +238,6 @@ static int set_up(void **state)
                                        .makes_holes = true,
                                        .has_peers = true};
     w.now = (struct view){0};
-    w.found = 0;
     return 0;
 }
 
@@ -513,7 +504,7 @@ static void a_bad_block_hides_only_its_keys(void **state)
     (void)state;
     flip(fill(), MIDDLE);
     assert_false(scan(&w.now, 0, KEYS, true));
-    assert_int_equal(w.found, 1);
+    assert_int_equal(count_holes(), 1);
     assert_int_equal(count_unrepaired(), 1);
     int hidden = 0;
     int first = 0;
@@ -544,7 +535,8 @@ static void an_iterator_ends_before_a_new_hole(void **state)
     (void)state;
     flip(fill(), MIDDLE);
     for (int direction = 0; direction < 2; direction++) {
-        for (int i = 0; w.found == 0; i++) {
+        assert_int_equal(count_holes(), 0);
+        for (int i = 0; count_holes() == 0; i++) {
             int edge = direction == 0 ? KEYS / 2 - 100 + i : KEYS / 2 + 100 - i;
             (void)scan(&w.now, edge - 5, edge + 5, direction == 0);
         }
@@ -552,7 +544,6 @@ static void an_iterator_ends_before_a_new_hole(void **state)
         flip(newest_table(), MIDDLE);
         open_store();
         flip(newest_table(), MIDDLE);
-        w.found = 0;
     }
 }
 
@@ -625,7 +616,7 @@ static void a_read_is_tried_twice(void **state)
     expect_healthy();
     bad.failures = INT32_MAX;
     assert_false(scan(&w.now, 0, KEYS, true));
-    assert_int_equal(w.found, 1);
+    assert_int_equal(count_holes(), 1);
     heal();
 }
 

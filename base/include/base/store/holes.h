@@ -24,9 +24,6 @@ struct store_hole {
 
 /* For a store that was opened without `makes_holes`. Until then, damage closes it to writing. */
 void store_allow_holes(struct store *s);
-/* `found` is called after each new hole, on the thread that has met the damage. It must not call the
- * store. NULL ends the calls, and waits for one that is under way. */
-void store_watch_holes(struct store *s, void (*found)(void *ctx), void *ctx);
 
 /* It also recognizes the error after status_wrap(). st may be NULL. */
 bool store_is_hole_error(const struct status *st);

@@ -1,0 +1,139 @@
+/* A replica with a hole in its own records stays a member, and gets its state back (replication/damage.h). */
+#include "cmocka_all.h"
+
+#include "../../lib/simulated/store_mem.h"
+#include "base/store/holes.h"
+#include "group_world.h"
+
+static const struct version NEWEST = {.now = VERSION_TO};
+
+static void write_one(struct fiber *f, struct node *n)
+{
+    assert_ok(group_propose_wait(f, n->group, slice_str("entry"), NULL));
+}
+
+static void write_many(struct cluster *c, int count)
+{
+    for (int i = 0; i < count; i++) {
+        on(wait_leader(c), write_one);
+    }
+}
+
+static struct node *start(struct cluster *c)
+{
+    *c = (struct cluster){.options.version = &NEWEST};
+    cluster_start(c, 3, 3);
+    write_many(c, 20);
+    pass(c, 500);
+    return leader(c);
+}
+
+static struct node *after(const struct node *n)
+{
+    return &n->c->nodes[(n->id % 3) + 1];
+}
+
+static bool lacks_state(void *node)
+{
+    return ((struct node *)node)->fsm.fsm.lacks_state;
+}
+
+static bool has_reloaded(void *node)
+{
+    return ((struct node *)node)->fsm.reloaded > 0;
+}
+
+static void await(bool (*holds)(void *node), struct node *n)
+{
+    assert_true(sim_run(n->c->sim, sim_now_ns(n->c->sim) + (60000 * MS), holds, n));
+}
+
+static void damage(struct node *n)
+{
+    store_mem_damage(n->state, slice_str("d"), slice_str("e"));
+    await(lacks_state, n);
+}
+
+static void expect_entries(struct node *n, size_t expected)
+{
+    size_t count = 0;
+    struct store_iter *it = store_iter_create(n->state, NULL);
+    store_iter_end_at(it, slice_str("e"));
+    for (store_iter_seek(it, slice_str("d"));
+         store_iter_valid(it) && store_iter_key(it).data[0] == 'd'; store_iter_next(it)) {
+        count++;
+    }
+    assert_ok(store_iter_close(it, NULL));
+    assert_int_equal(count, expected);
+}
+
+static void one_intact_follower_heals_the_others(void **state)
+{
+    (void)state;
+    struct cluster c;
+    struct node *first = start(&c), *intact = after(after(first));
+    store_mem_damage(after(first)->state, slice_str("d"), slice_str("e"));
+    damage(first);
+    await(has_reloaded, first);
+    await(has_reloaded, after(first));
+    assert_ptr_equal(wait_leader(&c), intact);
+    write_many(&c, 5);
+    pass(&c, 3000);
+    for (unsigned id = 1; id <= 3; id++) {
+        expect_entries(&c.nodes[id], 25);
+        assert_false(store_has_unsynced_patches(c.nodes[id].state));
+    }
+    cluster_stop(&c);
+}
+
+/* It is the leader's only follower while its snapshot is on the way, and then the only node with those entries. */
+static void a_snapshot_keeps_acknowledged_entries(void **state)
+{
+    (void)state;
+    struct cluster c;
+    struct node *first = start(&c), *damaged = after(first), *away = after(damaged);
+    write_many(&c, 200);
+    halt(away, -1);
+    first->host->chunk_bytes = 1;
+    sim_net_latency(c.net, first->id, damaged->id, 20000);
+    damage(damaged);
+    size_t written = 220;
+    for (; damaged->group->install_in == NULL; written++) {
+        on(first, write_one);
+    }
+    write_many(&c, 2);
+    assert_false(has_reloaded(damaged));
+    await(has_reloaded, damaged);
+    halt(first, 0);
+    boot(away);
+    on(away, open_group);
+    write_many(&c, 1);
+    expect_entries(leader(&c), written + 3);
+    cluster_stop(&c);
+}
+
+static void nobody_serves_when_all_are_damaged(void **state)
+{
+    (void)state;
+    struct cluster c;
+    struct node *first = start(&c);
+    store_mem_damage(after(first)->state, slice_str("d"), slice_str("e"));
+    store_mem_damage(after(after(first))->state, slice_str("d"), slice_str("e"));
+    damage(first);
+    pass(&c, 10000);
+    assert_null(leader(&c));
+    for (unsigned id = 1; id <= 3; id++) {
+        assert_true(store_has_hole(c.nodes[id].state, slice_str("d"), slice_str("e")));
+    }
+    cluster_stop(&c);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(one_intact_follower_heals_the_others),
+        cmocka_unit_test(a_snapshot_keeps_acknowledged_entries),
+        cmocka_unit_test(nobody_serves_when_all_are_damaged),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
