@@ -134,13 +134,18 @@ static struct status *wipe_range(const struct target *t, struct slice start, str
     return intake_delete_if_damaged(s, start, end, st);
 }
 
+static void staging_bounds(const struct target *t, struct buf *start, struct buf *end)
+{
+    staging_key(start, t->group_id, slice_make(NULL, 0));
+    tables_key(end, t->group_id);
+    buf_put_u8(end, 0);
+}
+
 static struct status *wipe_staging(const struct target *t)
 {
     SCOPED_BUF(start);
     SCOPED_BUF(end);
-    staging_key(&start, t->group_id, slice_make(NULL, 0));
-    tables_key(&end, t->group_id);
-    buf_put_u8(&end, 0);
+    staging_bounds(t, &start, &end);
     TRY(wipe_range(t, buf_slice(&start), buf_slice(&end)));
     return store_stage_remove(t->store, t->group_id);
 }
@@ -194,6 +199,21 @@ static struct status *put_number(struct store *s, struct slice key, uint64_t num
     return st;
 }
 
+/* An older file may have an unnoticed bad block around these keys. After the mark, its hole would be fatal. */
+static struct status *read_staging(const struct target *t)
+{
+    SCOPED_BUF(start);
+    SCOPED_BUF(end);
+    staging_bounds(t, &start, &end);
+    struct store_iter *it = store_iter_create_bulk(t->store, NULL);
+    store_iter_end_at(it, buf_slice(&end));
+    store_iter_seek(it, buf_slice(&start));
+    while (store_iter_valid(it) && slice_cmp(store_iter_key(it), buf_slice(&end)) < 0) {
+        store_iter_next(it);
+    }
+    return store_iter_close(it, NULL);
+}
+
 static struct status *flush_staging(const struct target *t, struct intake *in)
 {
     SCOPED_BUF(key);
@@ -203,7 +223,8 @@ static struct status *flush_staging(const struct target *t, struct intake *in)
         tables_key(&key, t->group_id);
         TRY(put_number(t->store, buf_slice(&key), tables));
     }
-    return store_sync_patches(t->store); /* It flushes, and no old hole can return over the staged keys. */
+    TRY(store_sync_patches(t->store)); /* It flushes, and no old hole can return over the staged keys. */
+    return read_staging(t);
 }
 
 static struct status *ingest_tables(const struct target *t)
@@ -701,6 +722,15 @@ static void job_done(struct job *j)
 {
     struct install_recv *r = CONTAINER_OF(j, struct install_recv, job);
     r->is_busy = false;
+    if (r->step == FLUSHING && store_is_hole_error(r->st)) { /* The next session wipes the hole. */
+        status_free(r->st);
+        r->st = NULL;
+        if (r->g != NULL) {
+            answer(r->g, r->node_id, r->from, r->session, 0, WIRE_INSTALL_REFUSED);
+            install_recv_stop(r->g);
+            return;
+        }
+    }
     if (r->st != NULL) {
         host_fatal(r->host,
                    status_wrap(r->st, "install of group %llu",

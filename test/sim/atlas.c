@@ -122,6 +122,14 @@ static struct store_hole draw_hole(struct group_host *h, struct arena *a)
     return hole;
 }
 
+static void print_key(struct slice key)
+{
+    printf(" %c", key.data[0]);
+    for (size_t i = 1; i < key.len; i++) {
+        printf("%02x", key.data[i]);
+    }
+}
+
 static void damage(struct cluster_node *n, struct group_host *h)
 {
     SCOPED_ARENA(a);
@@ -140,12 +148,8 @@ static void damage(struct cluster_node *n, struct group_host *h)
     }
     if (n->cluster->trace) {
         printf("%.3f damage on node %d, store %u:", (double)now() / 1e9, (int)n->id, h->home);
-        for (const struct slice *key = &hole.start; key <= &hole.end; key++) {
-            printf(" %c", key->data[0]);
-            for (size_t i = 1; i < key->len; i++) {
-                printf("%02x", key->data[i]);
-            }
-        }
+        print_key(hole.start);
+        print_key(hole.end);
         printf("\n");
     }
     store_mem_damage(h->opt.state, hole.start, hole.end);

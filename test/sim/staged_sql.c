@@ -527,7 +527,8 @@ static void lose_answers_and_leader(void)
 /* clock_timestamp() rules out a replay. */
 static void prepare_without_an_answer(void)
 {
-    expect(&trial.one, "BEGIN; UPDATE a SET v = 1; UPDATE b SET v = 1 RETURNING v, clock_timestamp()", "1");
+    expect(&trial.one,
+           "BEGIN; UPDATE a SET v = 1; UPDATE b SET v = 1 RETURNING v, clock_timestamp()", "1");
     lose_answers_and_leader();
     expect(&trial.one, "COMMIT", "");
 }
@@ -555,7 +556,8 @@ static void replaced_routine(void)
 /* ---- change streams ---- */
 
 #define NEW_SLOT "SELECT 1 FROM pg_create_logical_replication_slot('s', 'test_decoding')"
-#define CHANGES "SELECT count(*) FROM pg_logical_slot_get_changes('s', NULL, NULL) WHERE data ~ 'UPD'"
+#define CHANGES                                                                                    \
+    "SELECT count(*) FROM pg_logical_slot_get_changes('s', NULL, NULL) WHERE data ~ 'UPD'"
 
 static void resting_journal(void)
 {
@@ -653,7 +655,8 @@ static void branch_of_a_branch(void)
 
 static void branch_before_the_history(void)
 {
-    const char *create = ask(&trial.one, "SELECT format('CREATE DATABASE x TEMPLATE sherd AS_OF %L', sherd_snapshot())");
+    const char *create = ask(
+        &trial.one, "SELECT format('CREATE DATABASE x TEMPLATE sherd AS_OF %L', sherd_snapshot())");
     expect(&trial.one, "DROP TABLE a, b, c", "");
     expect(&trial.one, "VACUUM FULL", "");
     expect(&trial.one, create, "72000");
@@ -664,17 +667,24 @@ static void restore_between_backups(void)
 {
     struct client *c = &trial.one;
     const char *tmp = getenv("TMPDIR");
-    char *folder = mkdtemp(arena_printf(c->arena, "%s/sherd-sim-XXXXXX", tmp != NULL ? tmp : "/tmp"));
+    char *folder =
+        mkdtemp(arena_printf(c->arena, "%s/sherd-sim-XXXXXX", tmp != NULL ? tmp : "/tmp"));
     check(folder != NULL, "there is a folder");
-    world.cluster.config.backup = (struct config_backup){.directories = &folder, .directory_count = 1};
+    world.cluster.config.backup =
+        (struct config_backup){.directories = &folder, .directory_count = 1};
     cluster_share_paths(&world.cluster);
-    expect(c, arena_printf(c->arena, "CREATE ARCHIVE r TO 'file://%s' FOR TABLE a, b WITH (changes = '1h')", folder), "");
+    expect(c,
+           arena_printf(c->arena,
+                        "CREATE ARCHIVE r TO 'file://%s' FOR TABLE a, b WITH (changes = '1h')",
+                        folder),
+           "");
     (void)ask(c, "BACKUP r");
     expect(c, "ALTER ARCHIVE r PAUSE", "");
     expect(&trial.two, "BEGIN; ALTER TABLE a ALTER v TYPE bigint USING 1", "");
     (void)ask(c, "BACKUP r");
     expect(&trial.two, "UPDATE b SET v = 2; COMMIT", "");
-    const char *restore = ask(c, "SELECT 'RESTORE TABLE a AS x, b AS y FROM r AT ' || sherd_snapshot()");
+    const char *restore =
+        ask(c, "SELECT 'RESTORE TABLE a AS x, b AS y FROM r AT ' || sherd_snapshot()");
     expect(c, "DROP TABLE a; CREATE TABLE a (); UPDATE b SET v = 3", "");
     pass_ms(60000);
     (void)ask(c, "BACKUP r");
@@ -688,7 +698,10 @@ static void restore_between_backups(void)
 
 /* ---- the runs ---- */
 
-#define CASE(run) {#run, run}
+#define CASE(run)                                                                                  \
+    {                                                                                              \
+#run, run                                                                                  \
+    }
 
 static const struct scenario scenarios[] = {
     CASE(write_skew),

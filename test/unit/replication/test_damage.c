@@ -112,6 +112,29 @@ static void a_snapshot_keeps_acknowledged_entries(void **state)
     cluster_stop(&c);
 }
 
+static bool is_installing(void *node)
+{
+    return ((struct node *)node)->group->install_in != NULL;
+}
+
+static void a_snapshot_that_is_damaged_on_arrival_comes_again(void **state)
+{
+    (void)state;
+    struct cluster c;
+    struct node *first = start(&c), *damaged = after(first);
+    write_many(&c, 200);
+    first->host->chunk_bytes = 1;
+    sim_net_latency(c.net, first->id, damaged->id, 20000);
+    damage(damaged);
+    await(is_installing, damaged);
+    pass(&c, 50);
+    assert_false(has_reloaded(damaged));
+    store_mem_damage(damaged->state, slice_str("r"), slice_str("s"));
+    await(has_reloaded, damaged);
+    expect_entries(damaged, 220);
+    cluster_stop(&c);
+}
+
 static void nobody_serves_when_all_are_damaged(void **state)
 {
     (void)state;
@@ -133,6 +156,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(one_intact_follower_heals_the_others),
         cmocka_unit_test(a_snapshot_keeps_acknowledged_entries),
+        cmocka_unit_test(a_snapshot_that_is_damaged_on_arrival_comes_again),
         cmocka_unit_test(nobody_serves_when_all_are_damaged),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
