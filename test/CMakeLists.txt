@@ -15,7 +15,7 @@ endforeach()
 
 get_property(needs GLOBAL PROPERTY SHERD_TEST_NEEDS)
 foreach(name IN LISTS SHERD_QUICK_TESTS SHERD_TESTS_timing SHERD_TESTS_failover SHERD_TESTS_disk SHERD_TESTS_long)
-  if(NOT needs MATCHES "\n${name}[ \n]")
+  if(SHERD_RUNS_CI AND NOT needs MATCHES "\n${name}[ \n]")
     message(FATAL_ERROR "test/quick.txt or test/kinds.txt names ${name}, but there is no such test.")
   endif()
 endforeach()

@@ -14,7 +14,7 @@ import tempfile
 
 TABLE = pathlib.Path(__file__).with_name("costs.txt")
 CORES = 2
-BUDGET_SECONDS = 22 * 60  # The aim is 15 minutes. Lower this whenever the tests get cheaper, and never raise it.
+BUDGET_SECONDS = 17 * 60  # The aim is 15 minutes. Lower this whenever the tests get cheaper, and never raise it.
 
 
 def read_table():

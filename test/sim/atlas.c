@@ -113,8 +113,8 @@ static struct store_hole draw_hole(struct group_host *h, struct arena *a)
     hole.start = some_key_from(h->opt.state, hole, rng_below(&rng, 1U << rng_below(&rng, 9)), a);
     uint64_t size = rng_below(&rng, 12);
     if (size == 0) {
-        hole.end =
-            arena_copy(a, slice_make(&(uint8_t){hole.start.data[0] + 1 + rng_below(&rng, 16)}, 1));
+        uint8_t space = (uint8_t)(hole.start.data[0] + 1 + rng_below(&rng, 16));
+        hole.end = arena_copy(a, slice_make(&space, 1));
     } else if (size > 2) {
         struct slice last = some_key_from(h->opt.state, hole, 2 + rng_below(&rng, 40), a);
         hole.end = slice_eq(last, hole.start) ? hole.end : last;
