@@ -110,10 +110,9 @@ bool group_has_exact_state(const struct group *g)
 {
     const struct raft *r = &g->raft;
     return g->state == GROUP_RUNNING && !g->fsm->lacks_state &&
-           (bug_on(BUG_PATCH_INEXACT_STATE) ||
-            (g->applied_index == r->last_applied &&
-             (r->last_applied >= g->damage.exact_index || r->last_applied == raft_log_last(r)) &&
-             raft_log_term(r, r->last_applied) >= g->damage.exact_term));
+           g->applied_index == r->last_applied &&
+           (r->last_applied >= g->damage.exact_index || r->last_applied == raft_log_last(r)) &&
+           raft_log_term(r, r->last_applied) >= g->damage.exact_term;
 }
 
 bool damage_wants_session(const struct group *g, uint64_t session)

@@ -254,7 +254,7 @@ static struct status *fetch(struct fiber *f, struct replica *r, uint64_t node_id
     if ((*out)->is_hole) {
         return NULL;
     }
-    TRY(await_index(f, r, bug_on(BUG_PATCH_EARLY) ? 0 : (*out)->index));
+    TRY(await_index(f, r, (*out)->index));
     if (r->state->epoch != q.epoch || r->state->unbatched_changes != unrecorded ||
         store_batch_bytes(p->recorded) > RECORDED_BYTES_MAX) {
         return status_new(CONFLICT, "too much has changed during the transfer");

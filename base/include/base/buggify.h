@@ -18,9 +18,7 @@
     X(READ_AFTER_LEASE, "a leader serves reads without a valid lease")                             \
     X(APPLY_OUT_OF_ORDER, "two entries of a batch are applied in the wrong order")                 \
     X(INSTALL_DROPS_ENTRIES, "a replica that lacks its state loses the entries behind a snapshot") \
-    X(PATCH_INEXACT_STATE, "a replica that is applying entries again gives or takes a patch")      \
     X(PATCH_FROM_BEHIND, "a patch comes from a replica that has applied less")                     \
-    X(PATCH_EARLY, "a patch is written before its index is applied")                               \
     X(PATCH_DROPS_WRITES, "a patch undoes the entries that were applied during its transfer")      \
     X(TXN_SKIP_VALIDATE, "commit does not validate read spans")                                    \
     X(TXN_NO_RTC, "the read-timestamp cache is not consulted at commit")                           \
