@@ -390,7 +390,9 @@ static struct status *run_one(struct fiber *f, struct fake_sql *s, struct grpc_s
     }
     if (strncmp(sql, "WAIT", 4) == 0) {
         struct status *st = NULL;
-        if (q->timeout_ms != 0 && strcmp(sql, "WAIT IN COMMIT") != 0) {
+        if (strcmp(sql, "WAIT IN COMMIT") == 0) {
+            fiber_set_deadline(f, 0); /* An answer at the call's deadline would race with the client's timer. */
+        } else if (q->timeout_ms != 0) {
             fiber_set_deadline(f, loop_clock_ns(fiber_loop(f)) + ms_to_ns(q->timeout_ms));
         }
         e->waiting = f;
