@@ -75,12 +75,10 @@ class Disk:
             sh("fsfreeze", "--unfreeze", self.path)
 
     def fill(self, leave_bytes=0):
-        s = os.statvfs(self.path)
-        size = s.f_bavail * s.f_frsize - leave_bytes
-        with open(self.filler, "ab") as f:
-            if size > 0:
-                with contextlib.suppress(OSError):
-                    os.posix_fallocate(f.fileno(), os.path.getsize(self.filler), size)
+        """It allocates in steps, since a call that loses the last page to a server gives back all that it has taken."""
+        with open(self.filler, "ab") as f, contextlib.suppress(OSError):
+            while (size := (s := os.statvfs(self.path)).f_bavail * s.f_frsize - leave_bytes) > 0:
+                os.posix_fallocate(f.fileno(), os.path.getsize(self.filler), min(size, max(size // 2, 64 << 10), 16 << 20))
 
     def free(self):
         with contextlib.suppress(FileNotFoundError):
