@@ -316,7 +316,8 @@ class Case:
         site.c.start(1)
         site.read(1)
         # Only an open store can show a hole in these records, and opening rewrites its manifest and its logs.
-        expect(not changed or "records of its only replica" in said, f"the refused start has changed {len(changed)} files, such as {changed[-3:]}:\n{said}")
+        expect(not changed or "records of its only replica" in said,
+               f"the refused start has changed {len(changed)} files, such as {changed[-3:]}:\n{said}")
         return True
 
     def is_degraded(self, site):

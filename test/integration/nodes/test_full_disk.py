@@ -229,7 +229,7 @@ def backlog(stack):
     await_that(lambda: nodes[1].metric("sherd_disk_ballast_bytes") > 4 << 20, "node 1 has a ballast")
 
     def is_depleted():
-        nodes.disks[1].fill()  # It takes nothing if the node writes meanwhile.
+        nodes.disks[1].fill()
         has_filled = shutil.disk_usage(nodes[1].data).free < 1 << 20
         return has_filled and nodes[1].metric("sherd_disk_room_bytes") < nodes[1].metric("sherd_disk_reserve_bytes") / 3
     await_that(is_depleted, "node 1 has only its ballast")
