@@ -846,7 +846,7 @@ static struct status *parse_time_of_day(struct parsed *s, const char *what, int6
         *out = timestamp_to_time(local);
         return NULL;
     }
-    int64_t us = s->hour * USECS_PER_HOUR + s->time_us;
+    int64_t us = r == PARSE_OK ? s->hour * USECS_PER_HOUR + s->time_us : 0;
     if (r == PARSE_OK && (us > USECS_PER_DAY || s->time_us >= USECS_PER_HOUR + USECS_PER_SEC)) {
         r = PARSE_RANGE;
     }
