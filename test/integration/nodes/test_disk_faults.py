@@ -379,11 +379,11 @@ def full_and_new_ballast():
         expect(taken < offered * 7 / 8, f"the ballast has taken {taken} of {offered} bytes")
 
 
-def make_low(s, disk):
+def make_low(s, disk, short_mb=8):
     """It fills again if the node frees space by itself, or if the figures were out of date."""
     def fill_to_the_reserve():
         reserve, room, free = (s.metric(f"sherd_disk_{name}_bytes") for name in ("reserve", "room", "free"))
-        disk.fill(int(reserve + free - room) - (8 << 20))
+        disk.fill(int(reserve + free - room) - (short_mb << 20))
     fill_to_the_reserve()
     await_that(lambda: s.metric("sherd_low_on_space") or fill_to_the_reserve(), "the server sees it")
 
@@ -391,7 +391,7 @@ def make_low(s, disk):
 def full_and_other_databases():
     """The VACUUM that the hint asks for frees deleted large objects, and deleted rows in any database."""
     with Server() as s, contextlib.ExitStack() as stack:
-        disk = Disk(s.data, size_mb=128)
+        disk = Disk(s.data, size_mb=DISK_MB)
         stack.callback(disk.destroy)
         conn = s.start().connect()
         query(conn, "CREATE DATABASE app")
@@ -400,7 +400,7 @@ def full_and_other_databases():
         query(conn, "SELECT lo_from_bytea(777, %s)", (RNG.randbytes(2 << 20),))
         query(app, "DELETE FROM t")
         query(conn, "SELECT lo_unlink(777)")
-        make_low(s, disk)
+        make_low(s, disk, 24)  # The log and its mirror free up to 16 MB, and VACUUM keeps the history once that is enough.
 
         def table_bytes():
             du = ["du", "-sk", os.path.join(s.data, "state")]
