@@ -231,6 +231,7 @@ static struct status *on_read(struct fiber *f, struct rpc_context *ctx, const vo
                               void **out_reply, void *handler_ctx)
 {
     const Sherd__V1__ReadRequest *q = request;
+    TRY(fiber_await_short_turn(f));
     struct cpu_share former = fiber_set_share(f, (struct cpu_share){q->tenant, q->cpu_weight});
     uint64_t before_ns = fiber_shared_ns(f);
     struct status *st = serve_read(f, ctx, request, out_reply, handler_ctx);
@@ -247,6 +248,9 @@ static struct status *on_write(struct fiber *f, struct rpc_context *ctx, const v
                                void **out_reply, void *handler_ctx)
 {
     const Sherd__V1__WriteRequest *q = request;
+    if (q->change != NULL) {
+        TRY(fiber_await_short_turn(f));
+    }
     struct cpu_share former = fiber_set_share(f, (struct cpu_share){q->tenant, q->cpu_weight});
     struct status *st = serve_write(f, ctx, request, out_reply, handler_ctx);
     (void)fiber_set_share(f, former);

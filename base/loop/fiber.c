@@ -131,6 +131,7 @@ struct fiber {
 #define STACK_RETRY_MS 10 /* Another loop may have given a stack back. */
 #define STACK_WARNING_MS 60000
 #define COMPUTING_YIELDS 4
+#define LONG_TURN_MS 20
 
 struct fiber_sched {
     struct loop *loop;
@@ -369,6 +370,16 @@ uint64_t fiber_shared_ns(const struct fiber *f)
 struct status *fiber_await_share(struct fiber *f)
 {
     return f->queue != NULL && shares_is_ahead(f->sched->shares, f->queue) ? fiber_yield(f) : NULL;
+}
+
+struct status *fiber_await_short_turn(struct fiber *f)
+{
+    uint64_t began_ns = loop_turn_now(f->loop);
+    if (loop_clock_ns(f->loop) - began_ns < ms_to_ns(LONG_TURN_MS)) {
+        return NULL;
+    }
+    set_computing(f, true); /* It counts in loop_lag_ns() while it waits. */
+    return fiber_yield(f);
 }
 
 NOT_ON_TSAN_STACK static void entry(struct transfer t)

@@ -47,6 +47,9 @@ struct cpu_share fiber_set_share(struct fiber *f, struct cpu_share share);
 struct cpu_share fiber_share(const struct fiber *f);
 /* Before new work: gives way if the fiber's share has had more than its part. */
 struct status *fiber_await_share(struct fiber *f) STATUS_MUST_CHECK;
+/* Before a request that may compute for a whole time slice: yields if this iteration of the loop has
+ * been long already. A burst of such requests then cannot keep timers and Raft messages waiting. */
+struct status *fiber_await_short_turn(struct fiber *f) STATUS_MUST_CHECK;
 /* Tells for how long the fibers of each share have run on this loop, by the monotonic clock. */
 typedef void (*cpu_used_fn)(void *ctx, uint64_t key, uint64_t used_ns);
 void loop_each_share(struct loop *l, cpu_used_fn fn, void *ctx);

@@ -1,5 +1,6 @@
 /* Fibers: park and wake, deadline, cancel, the things they wait on, deep stacks, workers. */
 #include "base/check.h"
+#include "base/cpu.h"
 #include "base/fiber.h"
 #include "base/loop_uv.h"
 #include "base/mem.h"
@@ -463,6 +464,38 @@ static void a_yielding_fiber_does_not_starve_timers(void **state)
     assert_true(is_set);
 }
 
+enum { BURST = 100 };
+
+static void computes_for_a_millisecond(struct fiber *f, void *done)
+{
+    assert_null(fiber_await_short_turn(f));
+    uint64_t end = loop_clock_ns(w.loop) + ms_to_ns(1);
+    while (loop_clock_ns(w.loop) < end) {
+    }
+    ++*(int *)done;
+}
+
+static void watches_the_burst(struct fiber *f, void *arg)
+{
+    const int *done = arg;
+    while (*done < BURST) {
+        int before = *done;
+        assert_null(fiber_sleep(f, 1));
+        assert_in_range(*done - before, 0, BURST / 4);
+    }
+}
+
+static void a_burst_of_requests_does_not_starve_timers(void **state)
+{
+    (void)state;
+    int done = 0;
+    spawn(watches_the_burst, &done);
+    for (int i = 0; i < BURST; i++) {
+        spawn(computes_for_a_millisecond, &done);
+    }
+    run_all();
+}
+
 /* ---- workers ---- */
 
 struct errand {
@@ -514,6 +547,7 @@ int main(void)
         T(many_fibers_run_to_their_end),
         T(fibers_beyond_the_limit_of_mappings_wait_for_a_stack),
         T(a_yielding_fiber_does_not_starve_timers),
+        T(a_burst_of_requests_does_not_starve_timers),
         T(a_fiber_waits_for_its_work_on_a_worker),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
