@@ -5,11 +5,15 @@
 
 #include "base/log.h"
 #include "base/loops.h"
+#include "base/scoped.h"
+#include "replication/rejoin.h"
 #include "replication/witness.h"
 
 #include <inttypes.h>
 #include <pthread.h>
+#include <string.h>
 
+#define STALE_MESSAGE "this data directory is stale"
 #define ASK_EVERY_MS 10u
 #define KEEP_EVERY_MS 100u
 #define HEARD_SIZE 24u
@@ -64,7 +68,7 @@ static struct heard *heard_of(struct disks *d, uint64_t node_id)
 static struct status *older_copy(uint64_t witness, uint64_t heard, uint64_t here)
 {
     struct status *st = status_sql(INVALID, "55000",
-                                   "this data directory is stale: node %" PRIu64
+                                   STALE_MESSAGE ": node %" PRIu64
                                    " has seen its log write %" PRIu64 ", but it ends at %" PRIu64,
                                    witness, heard, here);
     return status_hint(
@@ -133,6 +137,28 @@ struct status *group_accept_old_disk(struct store *log, uint64_t wall_ms)
     TRY(st);
     TRY(log_write_disk(log, LOG_DISK_WRITES, &writes, 1));
     return log_write_disk(log, LOG_DISK_VERDICT, NULL, 0);
+}
+
+bool rejoin_is_stale_error(const struct status *st)
+{
+    return st->code == STATUS_INVALID && strstr(st->message, STALE_MESSAGE) != NULL;
+}
+
+struct status *rejoin_write_fence(struct store *log, const struct rejoin_fence *fence,
+                                  uint64_t wall_ms)
+{
+    SCOPED_BUF(record);
+    struct store_batch *batch = store_batch_create(log);
+    for (size_t i = 0; i < fence->count; i++) {
+        log_record_start(&record, fence->group_ids[i], LOG_REC_DEAD, 0);
+        buf_put_u64(&record, fence->last_replica_ids[i]);
+        log_record_put(&record, batch);
+    }
+    struct status *st = store_write(log, batch, true);
+    store_batch_destroy(batch);
+    TRY(st);
+    TRY(log_write_disk(log, LOG_DISK_FENCE, &fence->first_new_group, 1));
+    return group_accept_old_disk(log, wall_ms);
 }
 
 /* ---- life ---- */

@@ -23,6 +23,7 @@
  *   index 1 HEARD     sum u64 | (node u64 | incarnation u64 | number u64) *
  *   index 2 VERDICT   sum u64 | witness u64 | number that it heard u64 | number that was here u64
  *   index 2 + i       WRITES of loop i, from cluster version 5 on
+ *   index 1001 FENCE  sum u64 | first group that is newer than the rejoin u64 (replication/rejoin.h)
  *
  * Thread rule: the hosts of a node share one struct, which has a mutex.
  */

@@ -32,7 +32,13 @@ static void host_receive(void *ctx, uint64_t from_node, struct slice message);
 
 static void log_failed(void *ctx, struct status *st)
 {
-    host_fatal(ctx, status_wrap(st, "raft log"));
+    struct group_host *h = ctx;
+    st = status_wrap(st, "raft log");
+    if (st->code == STATUS_CORRUPT && h->opt.on_old_disk != NULL) { /* It has lost records too. */
+        h->opt.on_old_disk(h->opt.ctx, st);
+    } else {
+        host_fatal(h, st);
+    }
 }
 
 static void options_fill(struct group_host_options *o)

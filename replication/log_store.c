@@ -247,6 +247,18 @@ static struct status *batch_write(struct log_store *ls)
     return st;
 }
 
+/* For a group without a DEAD record (replication/rejoin.h). */
+static struct status *check_fence(struct log_store *ls, uint64_t group)
+{
+    struct slice fence;
+    TRY(log_read_disk(ls->store, LOG_DISK_FENCE, 8, &ls->scratch, &fence));
+    if (fence.len > 0 && group < get_u64(fence.data)) {
+        return status_new(ALREADY_EXISTS, "group %llu had ended when this node rejoined",
+                          (unsigned long long)group);
+    }
+    return NULL;
+}
+
 static struct status *create_group(struct log_store *ls, struct log_op *op)
 {
     TRY(batch_write(ls)); /* an earlier operation may have created it */
@@ -259,6 +271,9 @@ static struct status *create_group(struct log_store *ls, struct log_op *op)
         } else if (raft_rule_off[21] == 0 && op->replica_id <= image.dead_replica_id) {
             op->st = status_new(ALREADY_EXISTS, "replica %llu of group %llu was destroyed here",
                                 (unsigned long long)op->replica_id, (unsigned long long)op->group);
+        }
+        if (op->st == NULL && image.dead_replica_id == 0) {
+            op->st = check_fence(ls, op->group);
         }
         log_image_deinit(&image);
     }

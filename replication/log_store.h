@@ -149,7 +149,7 @@ enum log_record {
     LOG_REC_HOME,
     LOG_REC_LEFTOVER
 };
-enum log_disk { LOG_DISK_WRITES, LOG_DISK_HEARD, LOG_DISK_VERDICT, LOG_DISK_PROMISE = 1000 };
+enum log_disk { LOG_DISK_WRITES, LOG_DISK_HEARD, LOG_DISK_VERDICT, LOG_DISK_PROMISE = 1000, LOG_DISK_FENCE };
 /* The WRITES record of a loop. */
 static inline enum log_disk log_disk_writes(unsigned home)
 {

@@ -9,6 +9,7 @@
 #include "metadata/by_hand.h"
 #include "metadata/replica_check.h"
 #include "quorum.h"
+#include "rejoin.h"
 #include "router/login_trial.h"
 #include "router/row_key.h"
 #include "scrub.h"
@@ -16,6 +17,7 @@
 #include "verdict/verdict.h"
 
 #include "sherd/v1/admin.pb-c.h"
+#include "sherd/v1/node.pb-c.h"
 #include "metadata/bases.h"
 #include "router/load.h"
 
@@ -391,6 +393,7 @@ static const struct {
      transfer_leader},
     {"/sherd.v1.Admin/FinishUpgrade", &sherd__v1__meta_upgrade_request__descriptor, finish_upgrade},
     {"/sherd.v1.Admin/TestLogin", &sherd__v1__test_login_request__descriptor, test_login},
+    {REJOIN_METHOD, &sherd__v1__rejoin_request__descriptor, rejoin_answer},
 };
 
 struct admin_call {

@@ -22,6 +22,7 @@ struct served {
     struct identity *id;
     const struct config *config;
     uint64_t process;
+    bool is_rejoining;
 };
 
 static struct served served;
@@ -37,6 +38,7 @@ static struct status *identity_handler(struct fiber *f, struct rpc_context *ctx,
     r->node_id = s->id->node_id != 0 ? s->id->node_id : s->config->node_id;
     r->nonce = s->id->nonce;
     r->process = s->process;
+    r->is_rejoining = s->is_rejoining;
     r->cluster_name = s->config->cluster_name;
     r->cluster_id = s->id->cluster_id;
     r->n_formed = (size_t)s->id->formed_count;
@@ -52,8 +54,9 @@ static struct status *identity_handler(struct fiber *f, struct rpc_context *ctx,
 }
 
 void formation_serve(struct grpc_front *front, struct identity *id, const struct config *c,
-                     uint64_t process)
+                     uint64_t process, bool is_rejoining)
 {
+    served.is_rejoining = is_rejoining;
     served.process = process;
     served.id = id;
     served.config = c;
@@ -83,8 +86,8 @@ static struct status *lost_data(const struct config *c, const struct config_peer
             "Node %llu belongs to cluster \"%s\", which was formed with another directory "
             "of this node.",
             (unsigned long long)p->node_id, c->cluster_name),
-        "Start it as a new node: set cluster.join to a running node's address and choose an unused "
-        "node id (or 0).");
+        "Mount its disk. If that is lost, start the server once with --rejoin, or as a new node with "
+        "cluster.join and an unused node id.");
 }
 
 /* What one peer says: *out_nonce, and when it belongs to a cluster already, that cluster's
@@ -274,8 +277,8 @@ struct status *formation_strangers(struct fiber *f, struct loop *l, const struct
 
 /* ---- joining ---- */
 
-static struct status *join_address(const struct config *c, struct config_peer *out, char *host,
-                                   size_t size)
+struct status *formation_join_address(const struct config *c, struct config_peer *out, char *host,
+                                      size_t size)
 {
     unsigned port;
     const char *colon = strrchr(c->join, ':');
@@ -382,7 +385,7 @@ struct status *formation_join(struct fiber *f, struct loop *l, const struct conf
 {
     char host[256];
     struct config_peer p = {0};
-    TRY(join_address(c, &p, host, sizeof host));
+    TRY(formation_join_address(c, &p, host, sizeof host));
     struct arena *a = arena_create(0);
     Sherd__V1__MetaJoinReply *r = NULL;
     struct status *st = NULL;

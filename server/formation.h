@@ -25,7 +25,7 @@
 
 /* Answers Node.Identity with *id (kept current by the caller). Before grpc_front_start(). */
 void formation_serve(struct grpc_front *front, struct identity *id, const struct config *c,
-                     uint64_t process);
+                     uint64_t process, bool is_rejoining);
 
 /* Fills id->cluster_id, node_id, formed; saves it. Parks until every initial node has answered.
  * INVALID when the directory belongs to another cluster or node, or has lost its data. */
@@ -42,6 +42,9 @@ struct status *formation_register(struct fiber *f, struct loop *l, const struct 
 struct status *formation_strangers(struct fiber *f, struct loop *l, const struct config *c,
                                    const struct identity *id) STATUS_MUST_CHECK;
 
+/* Parses c->join. out->host points to `host`. */
+struct status *formation_join_address(const struct config *c, struct config_peer *out, char *host,
+                                      size_t size) STATUS_MUST_CHECK;
 /* Joins by c->join, and fills id->peers. Of a member it only refreshes these, if that node answers.
  */
 struct status *formation_join(struct fiber *f, struct loop *l, const struct config *c,

@@ -35,6 +35,7 @@
 #include "sql/spatial/versions.h"
 #include "sql/spatial/worker.h"
 #include "console/console.h"
+#include "rejoin.h"
 #include "security.h"
 #include "temporary.h"
 #include "verdict/verdict.h"
@@ -50,6 +51,7 @@
 
 #define EXIT_REMOVED 3
 #define SETTINGS_MAX 256
+#define NOTE_REJOINED "rejoined"
 
 #ifdef SHERD_TSAN
 #include <pthread.h>
@@ -105,6 +107,8 @@ static const char usage[] =
     "                       start although the data directory is stale. Use it only when all\n"
     "                       nodes were restored from disk snapshots; acknowledged rows may be "
     "lost\n"
+    "  --rejoin             let an empty data directory take the place of this node's lost one.\n"
+    "                       The node keeps its id, and gets all its replicas from the others\n"
     "  --rescue-metadata    make this stopped node the only member of the metadata group, and\n"
     "                       exit. Use it only when the group's majority is permanently lost; see\n"
     "                       \"sherd help rescue\"\n"
@@ -137,6 +141,8 @@ struct main {
     bool is_rescue, only_show;
     bool is_signalled;
     bool is_done;
+    bool follows_rejoin; /* If this start fails too, another rejoin will not help. */
+    char *restart_note;  /* The process restarts with it after the stop; or NULL. */
     struct fiber *fiber;
     struct timer reload_timer; /* for the next try of a SIGHUP */
     unsigned reload_tries;
@@ -157,12 +163,17 @@ static void main_fiber(struct fiber *f, void *arg)
 {
     struct main *m = arg;
     struct status *st = node_start(f, &m->node);
-    if (st != NULL && !m->is_signalled) {
+    if (m->node.has_rejoined) {
+        m->restart_note = mem_strdup(NOTE_REJOINED);
+    } else if (st != NULL && m->node.incarnation == 0 && !m->follows_rejoin &&
+               rejoin_may_help(&m->node, st)) {
+        m->restart_note = mem_strdup(st->message);
+    } else if (st != NULL && !m->is_signalled) {
         print_error(st);
         LOGE("server", "cannot start: %s", st->message);
         m->exit_code = strcmp(st->sqlstate, META_SQLSTATE_GONE) == 0 ? EXIT_REMOVED : 1;
     }
-    bool is_up = st == NULL;
+    bool is_up = st == NULL && !m->node.has_rejoined;
     status_free(st);
     if (is_up) {
         if (m->temporary != NULL) {
@@ -384,6 +395,7 @@ int main(int argc, char **argv)
         {"config", required_argument, NULL, 'c'},
         {"check-config", required_argument, NULL, 'k'},
         {"accept-old-disk", required_argument, NULL, 'a'},
+        {"rejoin", no_argument, NULL, 'j'},
         {"rescue-metadata", no_argument, NULL, 'r'},
         {"show", no_argument, NULL, 's'},
         {"dev", no_argument, NULL, 'd'},
@@ -416,6 +428,9 @@ int main(int argc, char **argv)
             break;
         case 'a':
             m.node.accept_old_disk = is_restart ? NULL : optarg;
+            break;
+        case 'j':
+            m.node.is_told_to_rejoin = true;
             break;
         case 'r':
             m.is_rescue = true;
@@ -532,6 +547,8 @@ int main(int argc, char **argv)
     m.node.loop = loop_uv_create();
     loop_uv_watch(m.node.loop);
     m.config_path = config_path;
+    m.follows_rejoin = restart_note() != NULL && strcmp(restart_note(), NOTE_REJOINED) == 0;
+    m.node.loss = m.follows_rejoin ? NULL : restart_note();
     static const int signals[] = {SIGTERM, SIGINT, SIGHUP};
     for (size_t i = 0; i < 3; i++) {
         st = loop_uv_on_signal(m.node.loop, signals[i],
@@ -557,5 +574,11 @@ int main(int argc, char **argv)
     log_shutdown();
     config_free(m.node.config);
     temporary_destroy(m.temporary);
+    if (m.restart_note != NULL && !m.is_signalled) {
+        restart_now(m.restart_note);
+        fprintf(stderr, "sherdd: %s, but the server could not restart itself\n", m.restart_note);
+        m.exit_code = 1;
+    }
+    mem_free(m.restart_note);
     return m.exit_code;
 }

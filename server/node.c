@@ -17,13 +17,16 @@
 #include "node_space.h"
 #include "node_stores.h"
 #include "quorum.h"
+#include "rejoin.h"
 #include "scrub.h"
 #include "security.h"
+#include "set_aside.h"
 #include "sockets.h"
 
 #include "base/audit.h"
 #include "base/check.h"
 #include "base/cores.h"
+#include "base/crash/restart.h"
 #include "base/disk/budget.h"
 #include "base/disk/encryption.h"
 #include "base/disk/space.h"
@@ -376,7 +379,11 @@ static struct status *of_directory(const struct node *n, struct status *st)
 static void on_old_disk(void *ctx, struct status *st)
 {
     st = of_directory(ctx, st);
-    fatal("%s. %s %s", st->message, st->detail, st->hint);
+    if (rejoin_may_help(ctx, st)) {
+        restart_now(st->message);
+    }
+    fatal("%s. %s %s", st->message, st->detail != NULL ? st->detail : "",
+          st->hint != NULL ? st->hint : "");
 }
 
 static struct status *accept_old_disk(struct node *n)
@@ -563,6 +570,40 @@ static void open_stores_aside(void *arg)
     x->error = node_open_stores(x->node);
 }
 
+/* The ports for HTTP and gRPC answer while the node is still starting. */
+static struct status *start_listening(struct node *n)
+{
+    const struct config *c = n->config;
+    n->console = console_create(n);
+    if (c->http_port != 0) {
+        TRY(named("ports.http", http_create(c, console_gateway(n->console), &n->http)));
+    }
+    TRY(named("ports.grpc",
+              grpc_front_create_secure(n->loop, c->listen, c->grpc_port, c->tls, &n->front)));
+    sockets_limit_port(grpc_front_port(n->front));
+    TRY(security_start(n));
+    n->process = loop_random(n->loop) | 1;
+    formation_serve(n->front, &n->identity, c, n->process, rejoin_is_due(n));
+    copies_serve(n);
+    crashes_serve(n);
+    node_admin_register(n);
+    console_serve_admin(n->console);
+    grpc_sql_register(n->front, n->loop, &n->router);
+    health_tell(n); /* not yet */
+    n->link = n->grpc_link = grpc_link_create(n->loop, n->front, 0, 0, resolve_grpc, n);
+    grpc_front_start(n->front);
+    return start_sdk_front(n);
+}
+
+static struct status *rejoin(struct fiber *f, struct node *n)
+{
+    TRY(encryption_open(n->config->data_dir, n->config->key_file));
+    TRY(start_listening(n));
+    TRY(rejoin_run(f, n));
+    n->has_rejoined = true;
+    return NULL;
+}
+
 struct status *node_start(struct fiber *f, struct node *n)
 {
     struct config *c = n->config;
@@ -575,6 +616,9 @@ struct status *node_start(struct fiber *f, struct node *n)
     TRY(cores_check_environment());
     TRY(security_check_start(c));
     TRY(identity_load(c->data_dir, loop_random(n->loop), &n->identity));
+    if (rejoin_is_due(n)) {
+        return rejoin(f, n);
+    }
     struct opening opening = {.node = n};
     turn_on_thread(f, open_stores_aside, &opening);
     TRY(opening.error);
@@ -584,25 +628,7 @@ struct status *node_start(struct fiber *f, struct node *n)
         disk_watch_start(c->data_dir, c->election_ms);
     }
     start_audit(n); /* the stores keep a twin out */
-    n->console = console_create(n);
-    if (c->http_port != 0) {
-        TRY(named("ports.http", http_create(c, console_gateway(n->console), &n->http)));
-    }
-    TRY(named("ports.grpc",
-              grpc_front_create_secure(n->loop, c->listen, c->grpc_port, c->tls, &n->front)));
-    sockets_limit_port(grpc_front_port(n->front));
-    TRY(security_start(n));
-    n->process = loop_random(n->loop) | 1;
-    formation_serve(n->front, &n->identity, c, n->process);
-    copies_serve(n);
-    crashes_serve(n);
-    node_admin_register(n);
-    console_serve_admin(n->console);
-    grpc_sql_register(n->front, n->loop, &n->router);
-    health_tell(n); /* not yet */
-    n->link = n->grpc_link = grpc_link_create(n->loop, n->front, 0, 0, resolve_grpc, n);
-    grpc_front_start(n->front);
-    TRY(start_sdk_front(n));
+    TRY(start_listening(n));
     if (c->join == NULL || n->identity.is_member) {
         TRY(formation_form(f, n->loop, c, &n->identity));
     }
@@ -665,6 +691,7 @@ struct status *node_start(struct fiber *f, struct node *n)
     n->is_up = true;
     console_node_is_up(f, n->console);
     health_watch_start(n);
+    set_aside_start(n);
     LOGI("server", "node %llu of cluster \"%s\" is up: sql %u, grpc %u, raft %u",
          (unsigned long long)n->identity.node_id, c->cluster_name, c->sql_port, c->grpc_port,
          c->raft_port);
@@ -676,6 +703,7 @@ void node_stop(struct fiber *f, struct node *n)
     n->is_stopping = true;
     space_allow_waits(false);
     health_watch_stop(n);
+    set_aside_stop(f, n);
     scrub_stop(f, n);
     console_stop(f, n->console);
     struct pgwire *pgwire = n->pgwire;

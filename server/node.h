@@ -25,6 +25,9 @@ struct node {
     struct node_loops loops; /* the parts of each loop; those below are the ones of loop 0 */
     struct config *config;
     const char *accept_old_disk; /* the cluster's name as the operator gave it; or NULL */
+    bool is_told_to_rejoin;      /* by --rejoin */
+    const char *loss;            /* why the former process has found that it must rejoin; or NULL */
+    bool has_rejoined;           /* node_start() has done only that, and a restart has to follow. */
     struct identity identity;
     struct store *log, *state;
     struct grpc_front *front;
@@ -44,7 +47,7 @@ struct node {
         _Atomic uint64_t data_bytes[LOOPS_MAX], used_bytes[LOOPS_MAX], index_bytes[LOOPS_MAX];
     } cache;
     struct { /* node_stores.c: what the identity has said, for any thread */
-        _Atomic bool are_allowed, has_peers;
+        _Atomic bool are_allowed, has_peers, may_rejoin;
     } repairs;
     struct node_routers routers;
     struct router *router;
@@ -57,6 +60,7 @@ struct node {
     struct node_encryption *encryption; /* or NULL */
     struct log_sweep *log_sweep;        /* or NULL */
     struct scrubber *scrubber;          /* or NULL */
+    struct set_aside *set_aside;        /* or NULL */
     struct space_keeper *space;         /* or NULL */
     bool hears_of_low_nodes;
     bool is_disk_avoided;               /* as the metadata leader last said */

@@ -31,14 +31,14 @@
 
 /* ---- directories ---- */
 
-static const char *store_name(struct arena *a, unsigned index)
+const char *node_stores_name(struct arena *a, unsigned index)
 {
     return index == 0 ? "state" : arena_printf(a, "state.%u", index);
 }
 
 static const char *store_path(const struct node *n, struct arena *a, unsigned index)
 {
-    return arena_printf(a, "%s/%s", n->config->data_dir, store_name(a, index));
+    return arena_printf(a, "%s/%s", n->config->data_dir, node_stores_name(a, index));
 }
 
 static const char *mirror_path(const struct node *n, struct arena *a, const char *name)
@@ -57,7 +57,7 @@ static struct status *file_error(const char *what, const char *path)
     return status_new(IO, "could not %s \"%s\": %s", what, path, strerror(errno));
 }
 
-static struct status *sync_directory(const char *path)
+struct status *node_stores_sync_directory(const char *path)
 {
     int fd = open(path, O_RDONLY | O_CLOEXEC);
     struct status *st = fd < 0 || fsync(fd) != 0 ? file_error("sync", path) : NULL;
@@ -72,7 +72,7 @@ static bool has_store(void *ctx, unsigned index)
 {
     SCOPED_ARENA(a);
     return access(store_path(ctx, a, index), F_OK) == 0 ||
-           access(mirror_path(ctx, a, store_name(a, index)), F_OK) == 0;
+           access(mirror_path(ctx, a, node_stores_name(a, index)), F_OK) == 0;
 }
 
 static int remove_entry(const char *path, const struct stat *info, int kind, struct FTW *walk)
@@ -83,8 +83,7 @@ static int remove_entry(const char *path, const struct stat *info, int kind, str
     return remove(path);
 }
 
-/* A store may have folders, such as that of its damaged files. One that is absent is fine. */
-static struct status *remove_directory(const char *path)
+struct status *node_stores_remove_directory(const char *path)
 {
     enum { OPEN_FOLDERS_MAX = 4 };
     bool is_gone = nftw(path, remove_entry, OPEN_FOLDERS_MAX, FTW_DEPTH | FTW_PHYS) == 0;
@@ -97,12 +96,12 @@ static struct status *remove_whole(const char *parent, const char *name)
     SCOPED_ARENA(a);
     const char *path = arena_printf(a, "%s/%s", parent, name);
     const char *unused = arena_printf(a, "%s/state.unused", parent);
-    TRY(remove_directory(unused));
+    TRY(node_stores_remove_directory(unused));
     if (rename(path, unused) != 0) {
         return errno == ENOENT ? NULL : file_error("rename", path);
     }
-    TRY(sync_directory(parent));
-    return remove_directory(unused);
+    TRY(node_stores_sync_directory(parent));
+    return node_stores_remove_directory(unused);
 }
 
 /* A start rebuilds a missing mirror, so that goes first. */
@@ -111,8 +110,8 @@ static struct status *remove_store(void *ctx, unsigned index)
     const struct node *n = ctx;
     SCOPED_ARENA(a);
     TRY(remove_whole(arena_printf(a, "%s/" MIRROR_FOLDER, n->config->data_dir),
-                     store_name(a, index)));
-    return remove_whole(n->config->data_dir, store_name(a, index));
+                     node_stores_name(a, index)));
+    return remove_whole(n->config->data_dir, node_stores_name(a, index));
 }
 
 /* ---- damage ---- */
@@ -129,6 +128,7 @@ static void note_identity(struct node *n, const struct identity *id)
 {
     n->repairs.has_peers = id->peer_count > 0;
     n->repairs.are_allowed = id->version >= version_of(FEATURE_REPAIRS);
+    n->repairs.may_rejoin = n->repairs.are_allowed && id->peer_count >= 2;
 }
 
 static struct status *inspect(const struct node *n, const char *name, struct store_options o)
@@ -147,7 +147,7 @@ struct status *node_stores_inspect(struct node *n)
     for (unsigned i = 0; i < LOOPS_MAX; i++) {
         if (i == 0 || has_store(n, i)) {
             TRY(inspect(
-                n, store_name(a, i),
+                n, node_stores_name(a, i),
                 (struct store_options){.replayed = true, .must_exist = i == 0 && is_member}));
         }
     }
@@ -185,11 +185,11 @@ static struct status *open_store(void *ctx, unsigned index, bool must_exist, str
                               .bloom = true,
                               .replayed = true,
                               .must_exist = must_exist};
-    node_stores_allow_repairs(n, a, store_name(a, index), &o);
+    node_stores_allow_repairs(n, a, node_stores_name(a, index), &o);
     struct store *store = NULL;
     TRY(store_leveldb_open(store_path(n, a, index), &o, &store));
     /* The log is about to rely on this directory, so its name must survive a power cut. */
-    struct status *st = must_exist ? NULL : sync_directory(c->data_dir);
+    struct status *st = must_exist ? NULL : node_stores_sync_directory(c->data_dir);
     if (st == NULL && o.mirror == NULL && has_mirrors(n)) { /* They have begun meanwhile. */
         st = store_begin_mirror(store, c->data_dir);
     }

@@ -19,6 +19,12 @@ void node_stores_share_cache(struct node *n);
 /* The size of one memtable of each state store. */
 uint64_t node_stores_memtable_bytes(const struct config *c);
 
+/* The folder of the state store of that loop, without the data directory. */
+const char *node_stores_name(struct arena *a, unsigned index);
+struct status *node_stores_sync_directory(const char *path) STATUS_MUST_CHECK;
+/* Removes it with all that it holds. One that is absent is fine. */
+struct status *node_stores_remove_directory(const char *path) STATUS_MUST_CHECK;
+
 /* The first step of a start. Inspects all stores (base/store/inspect.h), and changes no file. */
 struct status *node_stores_inspect(struct node *n) STATUS_MUST_CHECK;
 /* Completes the options of the store in that folder with the repairs that the cluster version allows. */

@@ -1,6 +1,7 @@
 /* See base/crash/restart.h. */
 #include "base/crash/restart.h"
 
+#include "base/scoped.h"
 #include "observe/log_internal.h"
 
 #include <signal.h>
@@ -11,9 +12,11 @@
 #include <unistd.h>
 
 #define PID_VARIABLE "SHERD_SERVER_PID"
+#define NOTE_VARIABLE "SHERD_SERVER_NOTE"
 
 static char **_Atomic arguments; /* NULL if restarts are disabled */
 static _Atomic bool is_armed;
+static char passed_note[1024];
 
 bool restart_init(char **argv)
 {
@@ -28,8 +31,35 @@ bool restart_init(char **argv)
         sigemptyset(&none);
         pthread_sigmask(SIG_SETMASK, &none, NULL);
     }
+    const char *note = is_restart ? getenv(NOTE_VARIABLE) : NULL;
+    (void)snprintf(passed_note, sizeof(passed_note), "%s", note != NULL ? note : "");
+    (void)unsetenv(NOTE_VARIABLE);
     arguments = setenv(PID_VARIABLE, pid, 1) == 0 ? argv : NULL;
     return is_restart;
+}
+
+/* Other threads may be reading the environment, so the new program gets a copy. */
+void restart_now(const char *note)
+{
+    SCOPED_ARENA(a);
+    char **argv = arguments;
+    size_t count = 0;
+    while (environ[count] != NULL) {
+        count++;
+    }
+    char **variables = ARENA_ARRAY(a, char *, count + 2);
+    memcpy(variables, environ, count * sizeof(*variables));
+    variables[count] = note != NULL ? arena_printf(a, NOTE_VARIABLE "=%s", note) : NULL;
+    variables[count + 1] = NULL;
+    if (argv != NULL) {
+        (void)signal(SIGPROF, SIG_IGN); /* A pending signal would end the new program. */
+        (void)execve("/proc/self/exe", argv, variables);
+    }
+}
+
+const char *restart_note(void)
+{
+    return passed_note[0] != '\0' ? passed_note : NULL;
 }
 
 void restart_disable(void)

@@ -14,6 +14,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "keys.h"
+#include "rejoin.h"
 #include "scheduler/sched_index.h"
 
 #include <inttypes.h>
@@ -39,7 +40,7 @@ bool meta_node_drains(const struct meta_server *s, const Sherd__V1__NodeDesc *n)
 bool meta_node_stays(struct meta_server *s, const Sherd__V1__NodeDesc *n)
 {
     uint64_t patience_ms = s->options.node_dead_ms + s->options.node_replace_ms;
-    return n->state == STATE(LIVE) &&
+    return n->state == STATE(LIVE) && !meta_node_rejoins(s, n) &&
            (is_paused(s, n) || meta_node_silent_ms(s, n->address->node_id) < patience_ms);
 }
 

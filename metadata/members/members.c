@@ -14,7 +14,8 @@
  *  1 Every replica of the group stands in `members`. Both change in one log, so a `members` without a
  *    replica is committed only after the configuration without it.
  *  2 A replica id is used once.
- *  3 No voter goes if fewer than META_VOTERS_MIN would be left, or a majority of them silent.
+ *  3 No voter goes if fewer than META_VOTERS_MIN would be left, or a majority of them silent. One whose
+ *    node rejoins (metadata/rejoin.h) may leave two, since it will never vote again anyway.
  *  4 A sole voter shares its vote only when two learners have caught up: two bear no failure.
  */
 #include "scheduler/scheduler.h"
@@ -23,6 +24,7 @@
 #include "keys.h"
 #include "scheduler/rules.h"
 #include "members/disks.h"
+#include "members/rejoin.h"
 
 #include <inttypes.h>
 
@@ -252,7 +254,8 @@ static struct status *drop(struct fiber *f, struct change *c, const Sherd__V1__R
     }
     uint32_t left = c->voters - (r->role == VOTER);
     uint32_t heard = c->heard_voters - (r->role == VOTER && meta_node_heard(c->s, r->node_id));
-    if ((r->role == VOTER && left < META_VOTERS_MIN) || heard <= left / 2) {
+    uint32_t least = META_VOTERS_MIN - meta_node_rejoins(c->s, sched_node(c->m->view, r->node_id));
+    if ((r->role == VOTER && left < least) || heard <= left / 2) {
         return NULL;
     }
     if (c->revision == 0) { /* else the next leader would take what is left for what is wanted */
@@ -331,6 +334,19 @@ static struct status *grow_from_one(struct fiber *f, struct change *c)
     return node_id != 0 ? enlist(f, c, node_id) : NULL;
 }
 
+/* A node that rejoins waits until the key exists and does not name it. Returns NULL if none does. */
+static const Sherd__V1__NodeDesc *awaited_by_rejoin(const struct change *c)
+{
+    for (size_t i = 0; i < c->m->view->node_count; i++) {
+        const Sherd__V1__NodeDesc *n = c->m->view->nodes[i];
+        if (meta_node_rejoins(c->s, n) &&
+            (c->revision == 0 || members_on(c->members, n->address->node_id) != NULL)) {
+            return n;
+        }
+    }
+    return NULL;
+}
+
 static struct status *step(struct fiber *f, struct change *c)
 {
     TRY(members_read(c->s, c->a, &c->members));
@@ -365,6 +381,11 @@ static struct status *step(struct fiber *f, struct change *c)
              c->heir->node_id);
         c->m->oracle_rests_until_ns = loop_now_ns(c->s->loop) + ms_to_ns(ORACLE_REST_MS);
         return hand_over(f, c);
+    }
+    const Sherd__V1__NodeDesc *rejoins = awaited_by_rejoin(c);
+    if (rejoins != NULL) {
+        const Sherd__V1__ReplicaDesc *r = members_on(c->members, rejoins->address->node_id);
+        return r != NULL ? drop(f, c, r) : put(f, c);
     }
     if (c->members->wanted < META_VOTERS_MIN) {
         c->members->wanted = META_VOTERS_MIN;

@@ -102,7 +102,7 @@ static struct status *join_known(const Sherd__V1__NodeDesc *asked, const Sherd__
                                      "node %" PRIu64 " is registered with another data directory",
                                      id),
                           "Raft groups that rely on its data would be missing it."),
-            "If the old data is lost, remove node %" PRIu64
+            "If the old data is lost, start the server once with --rejoin. Or remove node %" PRIu64
             " from the cluster and let this one join with another node id.",
             id);
     }

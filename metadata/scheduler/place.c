@@ -8,7 +8,8 @@
  * intent), caught up, promoted; then a lost one is removed. A lost voter leaves only when the good
  * ones are as many as the setting asks for, so nothing shrinks for lack of nodes. The number is
  * odd: two voters bear no more failures than one. A replica whose rows have diverged is removed first,
- * so that its node can get the new one. So is one whose old rows leave no room for a snapshot (stranded.c).
+ * so that its node can get the new one. So is one whose old rows leave no room for a snapshot (stranded.c),
+ * and one whose node rejoins (metadata/rejoin.h).
  *
  * Moves (spread.c and load.c choose them). A learner stands for the intent, becomes a voter, and then
  * the old voter leaves at once. Which one that is, only this leader knows. The next one takes the voter
@@ -46,6 +47,7 @@
 #include "metadata/by_hand.h"
 #include "rules.h"
 #include "members/disks.h"
+#include "members/rejoin.h"
 
 #include <inttypes.h>
 
@@ -460,7 +462,7 @@ struct health {
     size_t lost;         /* index of a voter on a lost node; SIZE_MAX: none, as of those below */
     size_t lost_learner; /* a learner on a lost node, on one that its rule excludes, or given up */
     size_t leaving;      /* a learner that was a voter */
-    size_t diverged;     /* a voter or a learner whose rows differ from the majority's */
+    size_t diverged;     /* one whose rows differ from the majority's, or whose node rejoins */
     size_t stranded;     /* one whose old rows are to make room for a snapshot */
     size_t learner;      /* of the learners on good nodes, the furthest from the voters */
     size_t waiting;      /* one that does not get the log yet */
@@ -477,6 +479,14 @@ static bool gives_up_unfit(const struct place *p, const Sherd__V1__ShardDesc *d,
     return other != 0 && stranded_copy_fits_too(p->sched, p->shard, other);
 }
 
+/* Another leader shows that the group has a majority without it. */
+static bool may_drop_for_rejoin(const struct place *p, const Sherd__V1__ShardDesc *d,
+                                const Sherd__V1__ReplicaDesc *r)
+{
+    return d->n_replicas >= MOVE_VOTERS_MIN && leader_of(p, d) != 0 &&
+           meta_node_rejoins(p->sched->server, sched_node(p->sched->view, r->node_id));
+}
+
 static struct health health_of(const struct place *p, const Sherd__V1__ShardDesc *d)
 {
     struct health h = {.lost = SIZE_MAX,
@@ -491,7 +501,8 @@ static struct health health_of(const struct place *p, const Sherd__V1__ShardDesc
     for (size_t i = d->n_replicas; i-- > 0;) {
         const Sherd__V1__ReplicaDesc *r = d->replicas[i];
         bool is_good = place_node_is_good(p->sched, r->node_id);
-        if (sched_is_diverged(p->sched, d->shard_id, r->replica_id)) {
+        if (sched_is_diverged(p->sched, d->shard_id, r->replica_id) ||
+            (!is_good && may_drop_for_rejoin(p, d, r))) {
             h.diverged = i;
         } else if (replica_is_voter(r)) {
             h.good_voters += is_good;

@@ -9,6 +9,7 @@
 #include "keys.h"
 #include "locality.h"
 #include "members/disks.h"
+#include "members/rejoin.h"
 #include "metadata/replica_check.h"
 #include "place.h"
 #include "rules.h"
@@ -415,7 +416,8 @@ static void note_nodes(struct meta_sched *m)
         unsigned fitness =
             (meta_node_alive(m->server, id) ? 1u : 0u) | (place_node_is_good(m, id) ? 2u : 0u) |
             (place_node_is_ready(m, id) ? 4u : 0u) | (place_node_is_spared(m, id) ? 8u : 0u) |
-            (meta_disk_is_suspect(m->server, id) ? 16u : 0u);
+            (meta_disk_is_suspect(m->server, id) ? 16u : 0u) |
+            (meta_node_rejoins(m->server, m->view->nodes[i]) ? 32u : 0u);
         if (n->fitness != fitness) {
             n->fitness = fitness;
             sched_mark_all(m);

@@ -2,6 +2,7 @@
 #include "verdict_internal.h"
 
 #include "base/disk/damage.h"
+#include "metadata/rejoin.h"
 
 #include <inttypes.h>
 
@@ -39,5 +40,26 @@ void damaged_files_judge(const struct node *n, struct diagnosis *l)
         diagnosis_add(l, CONDITION_DISK_FAILING,
                       "the disk of \"%s\" on node %" PRIu64 " keeps damaging files",
                       n->config->data_dir, id);
+    }
+}
+
+void rejoins_judge(const struct node *n, const Sherd__V1__MetaStatusReply *r, struct diagnosis *l)
+{
+    for (size_t i = 0; i < r->n_nodes; i++) {
+        const Sherd__V1__NodeDesc *d = r->nodes[i]->node;
+        struct rejoin_record record = rejoin_read(n->meta, d);
+        if (d->state == SHERD__V1__NODE_STATE__NODE_GONE) {
+            continue;
+        }
+        if (record.is_under_way) {
+            diagnosis_add(l, CONDITION_FILE_DAMAGED,
+                          "node %" PRIu64 " has lost data, and its replicas are being removed so "
+                          "that it can rejoin",
+                          d->address->node_id);
+        } else if (record.fenced_ms + REJOIN_INTERVAL_MS > (uint64_t)loop_wall_ms(n->loop)) {
+            diagnosis_add(l, CONDITION_FILE_REPAIRED,
+                          "node %" PRIu64 " has lost data in the last day, and has rejoined",
+                          d->address->node_id);
+        }
     }
 }

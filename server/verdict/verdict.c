@@ -125,6 +125,7 @@ void verdict_add(struct node *n, struct arena *a, Sherd__V1__MetaStatusReply *r)
 {
     struct diagnosis l = {.arena = a};
     records_judge(n, r, &l);
+    rejoins_judge(n, r, &l);
     pair_judge(n, r, &l);
     diagnosis_of_status(&l, r);
     r->verdict = diagnosis_verdict(&l);

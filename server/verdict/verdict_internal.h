@@ -15,6 +15,8 @@ void audited_tables_check(const struct node *n, struct buf *io_missing);
 /* ---- damaged_files.c ---- */
 
 void damaged_files_judge(const struct node *n, struct diagnosis *l);
+/* Of all nodes, since one that rejoins sends no heartbeats. */
+void rejoins_judge(const struct node *n, const Sherd__V1__MetaStatusReply *r, struct diagnosis *l);
 
 /* ---- records.c ---- */
 

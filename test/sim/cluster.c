@@ -270,7 +270,7 @@ static void boot_fiber(struct fiber *f, void *arg)
     uint64_t seeds[CLUSTER_NODES_MAX];
     describe(c, &first);
     cluster_start_loops(f, n);
-    if (!boot_storage(f, n, &first)) {
+    if (n->id != c->rejoined_node && !boot_storage(f, n, &first)) {
         return;
     }
     for (int i = 0; i < c->node_count; i++) {

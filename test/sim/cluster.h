@@ -110,6 +110,7 @@ struct cluster {
     /* Make the links of a node that boots. By default they are those of sim_net.h and sim_rpc.h. */
     struct peer_link *(*open_raft_link)(struct sim_net *net, uint64_t node_id);
     struct rpc_link *(*open_rpc_link)(struct sim_net *net, struct loop *l, uint64_t node_id);
+    uint64_t rejoining_node, rejoined_node; /* or 0: lost_disk.h. The first must not boot. */
     bool has_wrong_row;        /* one was planted, so replicas may be found to differ */
     /* Called on the node's loop (in a fiber) each time a node has booted. */
     void (*on_booted)(struct cluster_node *n, void *ctx);

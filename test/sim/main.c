@@ -2,7 +2,7 @@
  * sherd_sim: whole clusters under faults, from a seed.
  *
  *   sherd_sim --seed N [--seeds COUNT] [--nodes N] [--loops N] [--bug NAME] [--isolation rc|rr]
- *             [--workload NAME] [--expect-failure] [--calm] [--damage] [--trace]
+ *             [--workload NAME] [--expect-failure] [--calm] [--damage] [--lost-disk] [--trace]
  *             [--partial] [--fault NAME] [--cluster-version N] [--equal-settings] [--standby]
  *
  * Each seed runs in a process of its own: three nodes (every fourth seed: five) with metadata,
@@ -18,6 +18,7 @@
  * committing (progress.h). --fault names one of them, and implies --partial.
  *
  * --damage: disks also damage what they hold (atlas.h), as they do in some seeds without it.
+ * --lost-disk: likewise, a node loses its stores and rejoins (lost_disk.h).
  *
  * --standby: a primary and its standby instead, which change roles (standby/sites.h).
  *
@@ -77,6 +78,7 @@ int main(int argc, char **argv)
         {"expect-failure", no_argument, NULL, 'e'},
         {"equal-settings", no_argument, NULL, 'E'},
         {"damage", no_argument, NULL, 'd'},
+        {"lost-disk", no_argument, NULL, 'l'},
         {"calm", no_argument, NULL, 'c'},
         {"isolation", required_argument, NULL, 'i'},
         {"trace", no_argument, NULL, 't'},
@@ -161,6 +163,9 @@ int main(int argc, char **argv)
             break;
         case 'd':
             o.damage = true;
+            break;
+        case 'l':
+            o.lost_disk = true;
             break;
         case 'c':
             o.calm = true;

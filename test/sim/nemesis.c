@@ -30,7 +30,7 @@ static void restart_now(void *ctx)
 {
     struct restart *x = ctx;
     struct cluster_node *n = &world.cluster.nodes[x->node];
-    if (!n->is_up && !n->is_gone && n->boots == x->boots) {
+    if (!n->is_up && !n->is_gone && n->boots == x->boots && n->id != n->cluster->rejoining_node) {
         cluster_boot(&world.cluster, x->node);
     }
     mem_free(x);
@@ -583,7 +583,7 @@ void nemesis_heal(void)
         if (n->is_disk_failing) { /* it would end at its next write */
             nemesis_disk_failed(n, NULL);
         }
-        if (n->is_gone) {
+        if (n->is_gone || n->id == c->rejoining_node) {
             continue;
         }
         if (!n->is_up) {

@@ -13,6 +13,7 @@
 #include "loops_impl.h"
 #include "metadata/bases.h"
 #include "metadata/journals.h"
+#include "lost_disk.h"
 #include "nemesis.h"
 #include "observer.h"
 #include "partial.h"
@@ -761,8 +762,12 @@ static void run_clients(const struct sim_options *options)
         if (!world.calm) {
             nemesis_start();
         }
-        if (options->damage || (!world.calm && !options->equal_settings && c->seed % 23 < 10)) {
+        bool is_ordinary = !world.calm && !options->equal_settings;
+        if (options->damage || (is_ordinary && c->seed % 23 < 10)) {
             atlas_start();
+        }
+        if (options->lost_disk || (is_ordinary && c->seed % 19 < 4)) {
+            lost_disk_start();
         }
         sim_run(c->sim, now() + WORLD_RUN_NS, NULL, NULL);
     }

@@ -16,6 +16,7 @@ struct sim_options {
     bool standby;                 /* a pair of clusters instead (standby/pair.h) */
     bool equal_settings;          /* all nodes have the same ones, at every boot */
     bool damage;                  /* disks damage what they hold (atlas.h), whatever the seed */
+    bool lost_disk;               /* a node rejoins (lost_disk.h), whatever the seed */
     bool calm;                    /* no faults */
     bool trace;
 };

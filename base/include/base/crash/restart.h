@@ -6,6 +6,10 @@
 
 /* Call it in main(), before any file is opened or thread started. Returns true after a restart. */
 bool restart_init(char **argv);
+/* Restarts at once, and passes on a note, which may be NULL. Returns only if that is not possible. */
+void restart_now(const char *note);
+/* The note that the last restart_now() has passed on, or NULL. */
+const char *restart_note(void);
 /* From now on, a crash ends the process. */
 void restart_disable(void);
 /* Makes SIGALRM restart the process instead of ending it. A signal handler may call this and the next. */

@@ -1,0 +1,226 @@
+/* See set_aside.h. */
+#include "set_aside.h"
+
+#include "base/disk/space.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "base/scoped.h"
+#include "base/store/mirror.h"
+#include "base/turn.h"
+#include "node_stores.h"
+#include "scrub.h"
+
+#include <errno.h>
+#include <ftw.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define FOLDER "set-aside" /* base/store/store_conversion.c knows it too. */
+#define NEW_LOG "raft.new"
+
+enum { LOOK_MS = 2000, AFTER_DAMAGE_MS = 600000, VOTERS_MIN = 3, OPEN_FOLDERS_MAX = 6 };
+
+static struct status *file_error(const char *what, const char *path)
+{
+    return status_new(IO, "could not %s \"%s\": %s", what, path, strerror(errno));
+}
+
+/* ---- replacing the stores ---- */
+
+static struct status *make_folder(const char *parent, const char *path)
+{
+    if (mkdir(path, S_IRWXU) != 0 && errno != EEXIST) {
+        return file_error("create", path);
+    }
+    return node_stores_sync_directory(parent);
+}
+
+/* `name` is relative to both folders, and may be absent. */
+static struct status *move(const char *from, const char *to, const char *name)
+{
+    SCOPED_ARENA(a);
+    const char *path = arena_printf(a, "%s/%s", from, name);
+    if (rename(path, arena_printf(a, "%s/%s", to, name)) != 0) {
+        return errno == ENOENT ? NULL : file_error("set aside", path);
+    }
+    TRY(node_stores_sync_directory(to));
+    return node_stores_sync_directory(from);
+}
+
+struct status *set_aside_stores(const char *data_dir, uint64_t wall_ms)
+{
+    SCOPED_ARENA(a);
+    const char *all = arena_printf(a, "%s/" FOLDER, data_dir);
+    const char *folder = arena_printf(a, "%s/%" PRIu64, all, wall_ms);
+    const char *mirrors = arena_printf(a, "%s/" MIRROR_FOLDER, data_dir);
+    const char *old_mirrors = arena_printf(a, "%s/" MIRROR_FOLDER, folder);
+    TRY(make_folder(data_dir, all));
+    TRY(make_folder(all, folder));
+    TRY(make_folder(folder, old_mirrors));
+    TRY(move(mirrors, old_mirrors, "raft"));
+    TRY(move(data_dir, folder, "raft"));
+    for (unsigned i = 0; i < LOOPS_MAX; i++) {
+        TRY(move(mirrors, old_mirrors, node_stores_name(a, i)));
+        TRY(move(data_dir, folder, node_stores_name(a, i)));
+    }
+    return NULL;
+}
+
+struct status *set_aside_make_stores(const char *data_dir, const struct rejoin_fence *fence,
+                                     uint64_t wall_ms)
+{
+    SCOPED_ARENA(a);
+    const char *path = arena_printf(a, "%s/" NEW_LOG, data_dir);
+    struct store *store = NULL;
+    TRY(store_leveldb_open(arena_printf(a, "%s/%s", data_dir, node_stores_name(a, 0)),
+                           &(struct store_options){.replayed = true}, &store));
+    store_close(store);
+    TRY(node_stores_remove_directory(path));
+    TRY(store_leveldb_open(path, &(struct store_options){.synced = true}, &store));
+    struct status *st = rejoin_write_fence(store, fence, wall_ms);
+    store_close(store);
+    TRY(st);
+    TRY(node_stores_sync_directory(data_dir));
+    if (rename(path, arena_printf(a, "%s/raft", data_dir)) != 0) {
+        return file_error("rename", path);
+    }
+    return node_stores_sync_directory(data_dir);
+}
+
+/* ---- deleting them ---- */
+
+struct set_aside {
+    struct node *node;
+    char *path;
+    uint64_t bytes;
+    struct status *error; /* of the deletion */
+    struct fiber *fiber;  /* NULL when it has ended */
+    struct gate ended;
+};
+
+static uint64_t measured_bytes; /* nftw() passes no context. */
+
+static int add_size(const char *path, const struct stat *info, int kind, struct FTW *walk)
+{
+    (void)path;
+    (void)walk;
+    measured_bytes += kind == FTW_F ? (uint64_t)info->st_size : 0;
+    return 0;
+}
+
+/* A file that cannot be listed only makes the estimate smaller. */
+static void measure(void *arg)
+{
+    struct set_aside *x = arg;
+    (void)nftw(x->path, add_size, OPEN_FOLDERS_MAX, FTW_PHYS);
+    x->bytes = measured_bytes;
+}
+
+static void delete_all(void *arg)
+{
+    struct set_aside *x = arg;
+    x->error = node_stores_remove_directory(x->path);
+}
+
+/* The new stores will be about as large as the old ones, and a snapshot is staged beside them. */
+static bool lacks_room(const struct set_aside *x)
+{
+    uint64_t room = space_available(SPACE_GROWING);
+    for (unsigned i = 0; i < LOOPS_MAX; i++) {
+        room += x->node->cache.data_bytes[i];
+    }
+    return room < 2 * x->bytes;
+}
+
+/* A new metadata leader reports zeros until it has counted, so the voters also show that it has. */
+static bool is_time_to_scrub(const struct set_aside *x, const Sherd__V1__ClusterHealth *h)
+{
+    return h != NULL && h->meta_voters_up >= VOTERS_MIN && h->shards_leaderless == 0 &&
+           h->replicas_differ == 0 &&
+           (h->shards_underreplicated == 0 || (h->nodes_dead == 0 && lacks_room(x)));
+}
+
+static bool is_clean(const Sherd__V1__ScrubNodesReply *r)
+{
+    for (size_t i = 0; i < r->n_nodes; i++) {
+        if (r->nodes[i]->result == NULL || r->nodes[i]->result->n_damaged > 0) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Returns how long to wait for the next look, or 0 if the stores may go. */
+static uint64_t look(struct fiber *f, const struct set_aside *x)
+{
+    SCOPED_ARENA(a);
+    Sherd__V1__MetaStatusReply *cluster = NULL;
+    if (status_consume(meta_status(f, x->node->meta, a, &cluster))) {
+        return LOOK_MS;
+    }
+    if (!is_time_to_scrub(x, cluster->health)) {
+        return LOOK_MS + cluster->n_shards;
+    }
+    Sherd__V1__ScrubNodesReply *scrub = NULL;
+    if (status_consume(scrub_cluster(f, x->node, a, &scrub)) || !is_clean(scrub)) {
+        LOGI("server", "\"%s\" is kept, because a node has damaged files or could not be checked",
+             x->path);
+        return AFTER_DAMAGE_MS;
+    }
+    return 0;
+}
+
+static void await_deletion(struct fiber *f, void *arg)
+{
+    struct set_aside *x = arg;
+    turn_on_thread(f, measure, x);
+    uint64_t wait_ms = LOOK_MS;
+    while (wait_ms != 0 && !status_consume(fiber_sleep(f, ms_to_ns(wait_ms)))) {
+        wait_ms = look(f, x);
+    }
+    if (wait_ms == 0) {
+        turn_on_thread(f, delete_all, x);
+        if (x->error != NULL) {
+            LOGE("server", "%s. It is not needed any more, so delete it", x->error->message);
+        } else {
+            LOGI("server", "\"%s\" was deleted, since the other copies are intact", x->path);
+        }
+    }
+    x->fiber = NULL;
+    gate_open(&x->ended);
+}
+
+void set_aside_start(struct node *n)
+{
+    char *path = mem_printf("%s/" FOLDER, n->config->data_dir);
+    if (access(path, F_OK) != 0) {
+        mem_free(path);
+        return;
+    }
+    struct set_aside *x = n->set_aside = MEM_NEW(struct set_aside);
+    x->node = n;
+    x->path = path;
+    gate_init(&x->ended);
+    x->fiber = fiber_spawn(n->loop, FIBER_STACK_SMALL, await_deletion, x);
+}
+
+void set_aside_stop(struct fiber *f, struct node *n)
+{
+    struct set_aside *x = n->set_aside;
+    if (x == NULL) {
+        return;
+    }
+    if (x->fiber != NULL) {
+        fiber_cancel(x->fiber);
+    }
+    fiber_mask(f);
+    (void)status_consume(gate_wait(f, &x->ended));
+    fiber_unmask(f);
+    status_free(x->error);
+    mem_free(x->path);
+    mem_free(x);
+    n->set_aside = NULL;
+}

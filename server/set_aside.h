@@ -1,0 +1,23 @@
+/*
+ * The stores that a rejoin has replaced, in `set-aside/<time>/` of the data directory. They may have the
+ * last copy of a key, so they are deleted only when a scrub of all nodes has found no damage. The scrub
+ * runs when every group has all its replicas again, or earlier if the disk has no room for those.
+ */
+#ifndef SERVER_SET_ASIDE_H
+#define SERVER_SET_ASIDE_H
+
+#include "node.h"
+#include "replication/rejoin.h"
+
+/* Moves all stores and their mirrors. The log store goes first, so no start can use what is left. */
+struct status *set_aside_stores(const char *data_dir, uint64_t wall_ms) STATUS_MUST_CHECK;
+/* Makes empty stores after that. The log store appears last, and only with its fence. */
+struct status *set_aside_make_stores(const char *data_dir, const struct rejoin_fence *fence,
+                                     uint64_t wall_ms) STATUS_MUST_CHECK;
+
+/* When the node is up. Starts the wait for the deletion, if there are such stores. */
+void set_aside_start(struct node *n);
+/* Does nothing without a start. */
+void set_aside_stop(struct fiber *f, struct node *n);
+
+#endif

@@ -1,0 +1,140 @@
+#!/usr/bin/python3
+"""docs/operating/faults.md: a node that has lost its Raft log or a state store rejoins under its old id."""
+import contextlib
+import glob
+import os
+import pathlib
+import secrets
+import shutil
+import sys
+
+from cluster import query
+from server import expect_text, run_cases
+from servers import Servers
+from waiting import await_that, expect
+from writer import Writer, check_rows, make_table
+
+PATIENCE_S = 120
+STORES = ("raft", "state", "state.1", "mirror/raft", "mirror/state", "mirror/state.1")
+ROWS = "SELECT count(*), sum(id) FROM filled"
+
+
+@contextlib.contextmanager
+def told_to_rejoin(server):
+    server.prefix = ["sh", "-c", 'exec "$@" --rejoin', "sh"]
+    yield
+    server.prefix = []
+
+
+def remove(server, *names):
+    for name in names:
+        shutil.rmtree(os.path.join(server.data, name))
+
+
+def contents(folder):
+    return {str(path.relative_to(folder)): path.read_bytes() for name in STORES for path in pathlib.Path(folder, name).glob("*.*")}
+
+
+def await_text(server, text):
+    await_that(lambda: text in server.text(), lambda: f"the server says \"{text}\":\n{server.text()}", PATIENCE_S)
+
+
+def await_healed(n, node):
+    """Ends with a proof that its replicas vote and have the rows."""
+    n.await_copies(1, 2, 3)
+    await_that(lambda: not os.path.exists(f"{n[node].data}/set-aside"), "the old stores are deleted", PATIENCE_S)
+    n.says("check --replicas", 0)
+    await_that(lambda: n.sherd("status --check")[0] == 0, lambda: n.sherd("status --check")[1], PATIENCE_S, interval=0.3)
+    other = node % 3 + 1
+    n.kill(other)
+    expect(query(n.connect(node), ROWS) == [(5000, 12502500)], "rows are missing")
+    n.start(other)
+
+
+def a_lost_log_is_replaced_while_clients_write(n):
+    w = Writer(n)
+    w.await_progress("the writer begins")
+    n.kill(3)
+    remove(n[3], "raft", "mirror/raft")
+    n.start(3)
+    expect_text(n[3].text(), "there is no store", "rejoins")
+    w.await_progress("the writer goes on")
+    await_healed(n, 3)
+    w.end()
+    check_rows(n.connect(3), w)
+    n.says("status", 0, "node 3 has lost data in the last day")
+
+
+def a_second_loss_within_a_day_needs_a_person(n):
+    n.kill(3)
+    remove(n[3], "state", "mirror/state")
+    before = contents(n[3].data)
+    n[3].refuses("there is no store", "already lost data within the last day", "--rejoin", seconds=PATIENCE_S)
+    expect(contents(n[3].data) == before, "the refusal has changed the stores")
+    with told_to_rejoin(n[3]):
+        n.start(3)
+    await_healed(n, 3)
+
+
+def without_a_majority_it_waits_and_intact_files_end_that(n):
+    n.kill(1, 2)
+    shutil.copytree(n[2].data, f"{n[2].dir}/intact", ignore=shutil.ignore_patterns("ballast"))
+    remove(n[2], "raft", "mirror/raft")
+    before = contents(n[2].data)
+    n[2].spawn()
+    await_text(n[2], "the rejoin is waiting for a majority")
+    expect(n[2].stop() == 0 and contents(n[2].data) == before, "the wait has changed the stores")
+    shutil.rmtree(n[2].data)
+    shutil.copytree(f"{n[2].dir}/intact", n[2].data)
+    n.start(2)
+    expect(query(n.connect(2), "INSERT INTO filled VALUES (0); DELETE FROM filled WHERE id = 0; SELECT 1"), "it has no vote")
+    n.start(1)
+
+
+def a_stale_directory_is_replaced_and_kept_meanwhile(n):
+    n.kill(2)
+    shutil.rmtree(n[2].data)
+    shutil.copytree(f"{n[2].dir}/intact", n[2].data)
+    n.start(2)
+    expect_text(n[2].text(), "data directory is stale", "rejoins")
+    expect(glob.glob(f"{n[2].data}/set-aside/*/state/MANIFEST*"), "the old stores are gone before the new ones are filled")
+    await_healed(n, 2)
+
+
+def an_empty_directory_rejoins_only_on_request(n):
+    n.kill(1)
+    os.rename(n[1].data, f"{n[1].dir}/unmounted")
+    n[1].refuses("has lost its data", "--rejoin", seconds=PATIENCE_S)
+    with told_to_rejoin(n[1]):
+        n.start(1)
+        await_healed(n, 1)
+        n.kill(1)
+        n.start(1)
+    expect("rejoins" not in n[1].text(), "the option has replaced an intact directory")
+
+
+def a_copy_elsewhere_cannot_rejoin(n):
+    copy = n.add(4, {"node.id": 1, "cluster.initial": None, "cluster.join": f"127.0.0.1:{n[2].ports['grpc']}"})
+    with told_to_rejoin(copy):
+        copy.refuses("node 1 is registered at", seconds=PATIENCE_S)
+    n.says("status --check", 0)
+
+
+def main():
+    with Servers(values={"node.loops": 2}, start=False) as n:
+        for server in n.values():
+            key = server.values["storage.key_file"] = pathlib.Path(server.dir, "key")
+            key.touch(0o600)
+            key.write_text(secrets.token_hex(32) + "\n")
+        n.start(1, 2, 3)
+        make_table(n)
+        query(n.connect(), "CREATE TABLE filled (id int PRIMARY KEY) WITH (sharding = 'hash', shards = 4)")
+        query(n.connect(), "INSERT INTO filled SELECT generate_series(1, 5000)")
+        return run_cases([(case.__name__.replace("_", " "), lambda case=case: case(n)) for case in (
+            a_lost_log_is_replaced_while_clients_write, a_second_loss_within_a_day_needs_a_person,
+            without_a_majority_it_waits_and_intact_files_end_that, a_stale_directory_is_replaced_and_kept_meanwhile,
+            an_empty_directory_rejoins_only_on_request, a_copy_elsewhere_cannot_rejoin)])
+
+
+if __name__ == "__main__":
+    sys.exit(main())
