@@ -23,6 +23,7 @@ sherd_library(replication
     quiesce.c
     roster.c
     rules.c
+    salvage.c
     siblings.c
     space.c
     stall.c

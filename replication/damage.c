@@ -82,8 +82,8 @@ struct status *damage_open(struct group *g)
     g->damage.exact_term = g->meta_term;
     if (g->fsm->lacks_state && is_sole_voter(g)) {
         return status_hint(status_new(CORRUPT, "damaged data in the records of its only replica"),
-                           "The log names the damaged file. Put an intact copy of it back, or "
-                           "restore a backup into a new cluster.");
+                           "The log names the damaged file. Put an intact copy of it back, "
+                           "restore a backup into a new cluster, or see sherdd --salvage.");
     }
     if (g->fsm->lacks_state) {
         lose_state(g);

@@ -6,6 +6,7 @@
  *   sherdd --dev [--data DIR] [--sql-port PORT]      all roles in one process, no config
  *   sherdd --check-config FILE                       judges the config, starts nothing
  *   sherdd --config FILE --rescue-metadata [--show]  docs/operating/rescue.md
+ *   sherdd --config FILE --salvage DIR               salvage.h
  *   sherdd --version | --help
  *
  * Exit codes: 0 stopped by a signal (or a sound config), 1 could not start (the reason is on
@@ -36,6 +37,7 @@
 #include "sql/spatial/worker.h"
 #include "console/console.h"
 #include "rejoin.h"
+#include "salvage.h"
 #include "security.h"
 #include "temporary.h"
 #include "verdict/verdict.h"
@@ -88,6 +90,7 @@ static const char usage[] =
     "       sherdd --temporary\n"
     "       sherdd --check-config FILE\n"
     "       sherdd --config FILE --rescue-metadata [--show]\n"
+    "       sherdd --config FILE --salvage DIR\n"
     "       sherdd --version\n"
     "\n"
     "  --config FILE        run the node that FILE describes (see config/sherd.yaml)\n"
@@ -113,6 +116,8 @@ static const char usage[] =
     "                       exit. Use it only when the group's majority is permanently lost; see\n"
     "                       \"sherd help rescue\"\n"
     "  --show               with --rescue-metadata, only show how recent this node's replica is\n"
+    "  --salvage DIR        copy what is left of this stopped node's damaged data to the new\n"
+    "                       folder DIR, name what is lost, and exit. The original is only read\n"
     "  --log-level LEVEL    override the levels of logger.yaml\n";
 
 /* Of jemalloc, which reads it before main(): freed memory goes back to the system after some seconds, by a
@@ -139,6 +144,7 @@ struct main {
     struct temporary *temporary; /* or NULL */
     int exit_code;
     bool is_rescue, only_show;
+    const char *salvage_dir; /* or NULL */
     bool is_signalled;
     bool is_done;
     bool follows_rejoin; /* If this start fails too, another rejoin will not help. */
@@ -201,7 +207,8 @@ static void main_fiber(struct fiber *f, void *arg)
 static void rescue_fiber(struct fiber *f, void *arg)
 {
     struct main *m = arg;
-    struct status *st = node_rescue_metadata(f, &m->node, m->only_show);
+    struct status *st = m->is_rescue ? node_rescue_metadata(f, &m->node, m->only_show)
+                                     : node_salvage(f, &m->node, m->salvage_dir);
     if (st != NULL) {
         print_error(st);
         status_free(st);
@@ -397,6 +404,7 @@ int main(int argc, char **argv)
         {"accept-old-disk", required_argument, NULL, 'a'},
         {"rejoin", no_argument, NULL, 'j'},
         {"rescue-metadata", no_argument, NULL, 'r'},
+        {"salvage", required_argument, NULL, 'g'},
         {"show", no_argument, NULL, 's'},
         {"dev", no_argument, NULL, 'd'},
         {"temporary", no_argument, NULL, 't'},
@@ -434,6 +442,9 @@ int main(int argc, char **argv)
             break;
         case 'r':
             m.is_rescue = true;
+            break;
+        case 'g':
+            m.salvage_dir = optarg;
             break;
         case 's':
             m.only_show = true;
@@ -485,6 +496,7 @@ int main(int argc, char **argv)
     modes += modes == 0 && config_settings_are_given(&m.settings);
     m.is_dev = is_dev || is_temporary;
     if (modes != 1 || (m.is_rescue ? m.is_dev || checked_path != NULL : m.only_show) ||
+        (m.salvage_dir != NULL && (m.is_rescue || is_temporary || checked_path != NULL)) ||
         (is_temporary && has_dev_option) || optind != argc || sql_port < 1 || sql_port > 65532) {
         fputs(usage, stderr);
         return 2;
@@ -550,7 +562,7 @@ int main(int argc, char **argv)
     m.follows_rejoin = restart_note() != NULL && strcmp(restart_note(), NOTE_REJOINED) == 0;
     m.node.loss = m.follows_rejoin ? NULL : restart_note();
     static const int signals[] = {SIGTERM, SIGINT, SIGHUP};
-    for (size_t i = 0; i < 3; i++) {
+    for (size_t i = 0; i < 3 && m.salvage_dir == NULL; i++) { /* A salvage just ends at a signal. */
         st = loop_uv_on_signal(m.node.loop, signals[i],
                                signals[i] == SIGHUP ? on_reload : on_signal, &m);
         if (st != NULL) {
@@ -567,8 +579,8 @@ int main(int argc, char **argv)
             return 1;
         }
     }
-    m.fiber =
-        fiber_spawn(m.node.loop, FIBER_STACK_LARGE, m.is_rescue ? rescue_fiber : main_fiber, &m);
+    bool is_offline = m.is_rescue || m.salvage_dir != NULL;
+    m.fiber = fiber_spawn(m.node.loop, FIBER_STACK_LARGE, is_offline ? rescue_fiber : main_fiber, &m);
     loop_uv_run(m.node.loop);
     loop_uv_destroy(m.node.loop);
     log_shutdown();

@@ -282,6 +282,7 @@ static void heartbeat_fiber(struct fiber *f, void *arg)
         health_tell(n);
         gate_open(&n->heartbeat_tried);
         quorum_watch(n);
+        rejoin_watch_log(n);
         node_stores_share_cache(n);
         log_sweep_consider(n);
         arena_destroy(a);

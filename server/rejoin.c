@@ -1,6 +1,8 @@
 /* See rejoin.h. */
 #include "rejoin.h"
 
+#include "base/crash/restart.h"
+#include "base/disk/damage.h"
 #include "base/log.h"
 #include "base/scoped.h"
 #include "base/tls.h"
@@ -13,7 +15,13 @@
 #include <stdio.h>
 #include <string.h>
 
-enum { PROBE_MS = 1000, ASK_MS = 5000, PAUSE_MS = 300, TELL_FIRST_MS = 10000, TELL_AGAIN_MS = 60000 };
+enum {
+    PROBE_MS = 1000,
+    ASK_MS = 5000,
+    PAUSE_MS = 300,
+    TELL_FIRST_MS = 10000,
+    TELL_AGAIN_MS = 60000
+};
 
 /* ---- the peer ---- */
 
@@ -26,9 +34,9 @@ static struct status *check_asker(const struct node *n, const struct rpc_context
     }
     if (strcmp(q->cluster_name, n->config->cluster_name) != 0 ||
         (q->cluster_id != 0 && q->cluster_id != n->identity.cluster_id)) {
-        return status_hint(status_new(DENIED, "node %" PRIu64 " belongs to another cluster",
-                                      n->identity.node_id),
-                           "Check cluster.name, storage.data_dir and the addresses of the peers.");
+        return status_hint(
+            status_new(DENIED, "node %" PRIu64 " belongs to another cluster", n->identity.node_id),
+            "Check cluster.name, storage.data_dir and the addresses of the peers.");
     }
     if (!n->is_up) {
         return status_new(UNAVAILABLE, "it is starting, or waits for the metadata group");
@@ -125,6 +133,15 @@ bool rejoin_may_help(const struct node *n, const struct status *st)
     return n->repairs.may_rejoin && (st->code == STATUS_CORRUPT || rejoin_is_stale_error(st));
 }
 
+void rejoin_watch_log(const struct node *n)
+{
+    const char *path = damage_first_loss();
+    if (path != NULL && n->repairs.may_rejoin) {
+        SCOPED_ARENA(a);
+        restart_now(arena_printf(a, "damaged data in \"%s\": its mirror cannot repair it", path));
+    }
+}
+
 bool rejoin_is_due(const struct node *n)
 {
     return n->loss != NULL || (n->is_told_to_rejoin && !n->identity.is_member);
@@ -147,8 +164,9 @@ static void ask(struct fiber *f, struct asking *x, const char *host, uint16_t po
     }
     Sherd__V1__RejoinReply *r = NULL;
     uint64_t old = fiber_set_deadline(f, loop_clock_ns(l) + ms_to_ns(ASK_MS));
-    struct status *st = grpc_unary_call(f, l, host, port, REJOIN_METHOD, &x->request.base,
-                                        &sherd__v1__rejoin_reply__descriptor, x->arena, (void **)&r);
+    struct status *st =
+        grpc_unary_call(f, l, host, port, REJOIN_METHOD, &x->request.base,
+                        &sherd__v1__rejoin_reply__descriptor, x->arena, (void **)&r);
     fiber_set_deadline(f, old);
     if (st == NULL) {
         x->reply = r;
@@ -273,7 +291,8 @@ struct status *rejoin_run(struct fiber *f, struct node *n)
         TRY(formation_form(f, n->loop, n->config, &n->identity));
     }
     const char *cause = n->loss != NULL ? n->loss : "the data directory is new";
-    tell(arena_printf(a, "%s. This node rejoins its cluster, and gets all its replicas anew", cause));
+    tell(arena_printf(a, "%s. This node rejoins its cluster, and gets all its replicas anew",
+                      cause));
     struct status *st = ask_until_fenced(f, n);
     if (st != NULL) {
         return status_wrap(st, "%s; could not rejoin", cause);

@@ -16,6 +16,8 @@
 
 /* Whether a rejoin is the remedy for this failure of the node's files. For any thread. */
 bool rejoin_may_help(const struct node *n, const struct status *st);
+/* Restarts the process for a rejoin if a scrub has found that the Raft log has lost records. */
+void rejoin_watch_log(const struct node *n);
 /* Whether this process is to rejoin instead of starting. The identity must be loaded. */
 bool rejoin_is_due(const struct node *n);
 /* Needs the keys and the gRPC port, and no open store. On success the caller restarts the process. */

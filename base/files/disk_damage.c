@@ -7,6 +7,7 @@
 #include "base/metrics.h"
 
 #include <pthread.h>
+#include <stdatomic.h>
 #include <string.h>
 
 enum { REPAIRS_KEPT = 64 };
@@ -87,6 +88,22 @@ void damage_found(const char *path, const char *what)
         LOGW("store", "\"%s\" is damaged: %s", path, what);
         metric_add(damaged_files(), 1);
     }
+}
+
+static char *_Atomic first_loss;
+
+void damage_found_loss(const char *path)
+{
+    char *none = NULL, *copy = mem_strdup(path);
+    damage_found(path, "its mirror cannot repair it");
+    if (!atomic_compare_exchange_strong(&first_loss, &none, copy)) {
+        mem_free(copy);
+    }
+}
+
+const char *damage_first_loss(void)
+{
+    return first_loss;
 }
 
 void damage_repaired(const char *path)

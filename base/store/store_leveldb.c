@@ -42,8 +42,8 @@
 #include <unistd.h>
 
 #define REBUILD_HINT                                                                               \
-    "Restore the directory, or stop the node, and let it join with an empty directory and an "     \
-    "unused node.id (cluster.join): its replicas are rebuilt from the others."
+    "Put an intact copy back. Or let the node join with an empty directory and an unused node.id " \
+    "(cluster.join). If no other node has its data, restore a backup or see sherdd --salvage."
 #define WRITE_BUFFER_DEFAULT ((size_t)16 << 20)
 #define CACHE_DEFAULT ((size_t)32 << 20)
 #define OPEN_FILES_AMPLE 1000 /* with fewer, none are spared for the removal of files */

@@ -305,7 +305,7 @@ struct status *store_mirror_repair_table(struct store_mirror *m, uint64_t number
     } else if (st == NULL) {
         st = rewrite_table(m, t, paths, &merged);
     } else if (st->code == STATUS_CORRUPT) {
-        damage_found(paths[STORE_ORIGINAL], "its mirror cannot repair it");
+        damage_found_loss(paths[STORE_ORIGINAL]);
     }
     pthread_mutex_unlock(&m->listing);
     pthread_mutex_unlock(&m->repairing);

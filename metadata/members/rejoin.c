@@ -73,10 +73,10 @@ static void count_group(struct census *x, uint64_t group_id, uint64_t next_repli
         voters += may_vote;
         if (replicas[i]->node_id == x->node_id) {
             is_voter = replica_is_voter(replicas[i]);
-            x->waits_for = group_id == META_GROUP_ID
-                               ? "the metadata group to remove its replica"
-                               : arena_printf(x->arena, "shard %" PRIu64 " to remove its replica",
-                                              group_id);
+            x->waits_for =
+                group_id == META_GROUP_ID
+                    ? "the metadata group to remove its replica"
+                    : arena_printf(x->arena, "shard %" PRIu64 " to remove its replica", group_id);
         }
     }
     if (is_voter && voters < VOTERS_TO_LOSE_ONE) {
@@ -158,10 +158,10 @@ static struct status *read_node(struct meta_client *c, const struct rejoin_reque
         return status_new(CONFLICT, "node %" PRIu64 " has started meanwhile", q->node_id);
     }
     if (x->node->data_id != q->data_id && !q->is_forced) {
-        return status_hint(
-            status_new(DENIED, "node %" PRIu64 " is registered with another data directory",
-                       q->node_id),
-            "If that directory is lost, start the server once with --rejoin.");
+        return status_hint(status_new(DENIED,
+                                      "node %" PRIu64 " is registered with another data directory",
+                                      q->node_id),
+                           "If that directory is lost, start the server once with --rejoin.");
     }
     x->record = rejoin_read(c, x->node);
     return NULL;
@@ -212,30 +212,31 @@ static struct status *put_record(struct fiber *f, struct meta_client *c,
     bool is_done = false;
     uint64_t revision = 0;
     TRY(meta_txn(f, c, &txn, &is_done, &revision));
-    return is_done ? NULL : status_new(CONFLICT, "node %" PRIu64 " has changed meanwhile", q->node_id);
+    return is_done ? NULL
+                   : status_new(CONFLICT, "node %" PRIu64 " has changed meanwhile", q->node_id);
 }
 
 static struct status *check_beginning(const struct rejoin_request *q, const struct census *x)
 {
     if (x->needed_by != 0) {
-        return status_hint(
-            status_new(INVALID, "group %" PRIu64 " has no majority without node %" PRIu64,
-                       x->needed_by, q->node_id),
-            "Put intact files back. If they are lost, see \"sherd help rescue\".");
+        return status_hint(status_new(INVALID,
+                                      "group %" PRIu64 " has no majority without node %" PRIu64,
+                                      x->needed_by, q->node_id),
+                           "Put intact files back. If they are lost, see \"sherd help rescue\".");
     }
     if (!q->is_forced && x->record.fenced_ms != 0 &&
         q->wall_ms < x->record.fenced_ms + REJOIN_INTERVAL_MS) {
-        return status_hint(
-            status_new(INVALID, "node %" PRIu64 " has already lost data within the last day",
-                       q->node_id),
-            "Replace its disk, and then start the server once with --rejoin.");
+        return status_hint(status_new(INVALID,
+                                      "node %" PRIu64 " has already lost data within the last day",
+                                      q->node_id),
+                           "Replace its disk, and then start the server once with --rejoin.");
     }
     return NULL;
 }
 
-struct status *rejoin_advance(struct fiber *f, struct meta_client *c, const struct rejoin_request *q,
-                              struct arena *a, const char **out_waits_for,
-                              struct rejoin_fence *out_fence)
+struct status *rejoin_advance(struct fiber *f, struct meta_client *c,
+                              const struct rejoin_request *q, struct arena *a,
+                              const char **out_waits_for, struct rejoin_fence *out_fence)
 {
     struct census x = {0};
     TRY(take_census(f, c, q, a, &x));

@@ -15,6 +15,7 @@
 #include "base/buggify.h"
 #include "base/log.h"
 #include "base/scoped.h"
+#include "forced.h"
 #include "journals_impl.h"
 #include "keys.h"
 #include "metadata/tombstones.h"
@@ -38,7 +39,7 @@ enum rescue_stage rescue_stage_of(const struct omap *map)
                                           : RESCUE_NONE;
 }
 
-static void put_stage(struct meta_batch *b, enum rescue_stage stage)
+void rescue_put_stage(struct meta_batch *b, enum rescue_stage stage)
 {
     uint8_t value = (uint8_t)stage;
     meta_batch_put(b, slice_str(META_KEY_RESCUE), slice_make(&value, 1));
@@ -91,7 +92,7 @@ struct rescue_tables rescue_tables_read(const struct omap *map, struct arena *a)
     return t;
 }
 
-static char *name_of(const struct omap *map, const Sherd__V1__TableDesc *t, struct arena *a)
+char *rescue_table_name(const struct omap *map, const Sherd__V1__TableDesc *t, struct arena *a)
 {
     const Sherd__V1__DatabaseDesc *db =
         meta_read(map, meta_key_in(a, META_PREFIX_DB, t->database_id, 4),
@@ -136,7 +137,7 @@ Sherd__V1__RescuedShard *rescue_loss(const struct rescue_tables *tables,
         if (t->n_indexes > 0 && (has_keys_of(d, t->id) || has_keys_of(d, t->colocate_with) ||
                                  has_layer_of(tables, d, t))) {
             x->tables[x->n_tables] =
-                x->n_tables < TABLES_MAX ? name_of(tables->map, t, a) : arena_strdup(a, "...");
+                x->n_tables < TABLES_MAX ? rescue_table_name(tables->map, t, a) : arena_strdup(a, "...");
             x->n_tables++;
         }
     }
@@ -186,8 +187,13 @@ static void jump(struct meta_batch *b, uint64_t rescues, int64_t wall_ms)
     }
 }
 
+struct forcing {
+    forced_amend_fn amend; /* or NULL */
+    void *ctx;
+};
+
 static void make_entry(struct meta_fsm *fsm, struct group_replica own, uint32_t wanted,
-                       int64_t wall_ms, struct buf *out)
+                       int64_t wall_ms, const struct forcing *force, struct buf *out)
 {
     SCOPED_ARENA(a);
     struct meta_batch b;
@@ -215,14 +221,17 @@ static void make_entry(struct meta_fsm *fsm, struct group_replica own, uint32_t 
     rescue_put_loss(&b, &loss);
     end_streams(&b, b.tso_limit);
     end_past(&b);
-    put_stage(&b, RESCUE_METADATA);
+    rescue_put_stage(&b, RESCUE_METADATA);
+    if (force->amend != NULL) {
+        force->amend(&b, force->ctx);
+    }
     meta_batch_encode(&b, out);
     meta_batch_deinit(&b);
 }
 
 static struct status *rescue_group(struct fiber *f, struct group_host *h,
                                    const struct group_host_options *node, struct meta_fsm *fsm,
-                                   bool force, struct rescue_copy *out)
+                                   const struct forcing *force, struct rescue_copy *out)
 {
     SCOPED_BUF(entry);
     struct group *g;
@@ -242,16 +251,17 @@ static struct status *rescue_group(struct fiber *f, struct group_host *h,
     out->member_count = count < GROUP_REPLICAS_MAX ? count : GROUP_REPLICAS_MAX;
     struct group_replica own = {group_replica_id(g) + META_RESCUE_IDS, node->node_id, true};
     group_close(f, g);
-    if (!force) {
+    if (force == NULL) {
         return NULL;
     }
-    if (count == 1 && out->members[0].replica_id + META_RESCUE_IDS == own.replica_id) {
+    if (force->amend == NULL && count == 1 &&
+        out->members[0].replica_id + META_RESCUE_IDS == own.replica_id) {
         return status_hint(REFUSE("node %" PRIu64
                                   " is the only member of the metadata group already",
                                   node->node_id),
                            "Start it as usual.");
     }
-    make_entry(fsm, own, (uint32_t)count, loop_wall_ms(node->loop), &entry);
+    make_entry(fsm, own, (uint32_t)count, loop_wall_ms(node->loop), force, &entry);
     return group_force(f, h, META_GROUP_ID, own.replica_id, buf_slice(&entry));
 }
 
@@ -269,8 +279,8 @@ static bool send_nothing(struct peer_link *link, uint64_t to_node, bool bulk, st
     return is_connected(link, to_node);
 }
 
-struct status *rescue_metadata(struct fiber *f, struct group_host_options node, bool force,
-                               struct rescue_copy *out)
+static struct status *rescue_alone(struct fiber *f, struct group_host_options node,
+                                   const struct forcing *force, struct rescue_copy *out)
 {
     struct peer_link alone = {.send = send_nothing, .is_connected = is_connected};
     struct group_host *h;
@@ -284,7 +294,30 @@ struct status *rescue_metadata(struct fiber *f, struct group_host_options node, 
     return st;
 }
 
+struct status *rescue_metadata(struct fiber *f, struct group_host_options node, bool force,
+                               struct rescue_copy *out)
+{
+    return rescue_alone(f, node, force ? &(struct forcing){0} : NULL, out);
+}
+
+struct status *rescue_force_with(struct fiber *f, struct group_host_options node,
+                                 forced_amend_fn amend, void *ctx)
+{
+    struct rescue_copy copy;
+    return rescue_alone(f, node, &(struct forcing){amend, ctx}, &copy);
+}
+
 /* ---- the shards ---- */
+
+void rescue_declare_lost(struct meta_batch *b, Sherd__V1__NodeDesc *n, uint64_t wall_ms)
+{
+    SCOPED_ARENA(a);
+    n->state = SHERD__V1__NODE_STATE__NODE_GONE;
+    n->is_lost = true;
+    n->paused_until_ms = 0;
+    n->gone_at_ms = wall_ms;
+    meta_batch_put(b, meta_key_in(a, META_PREFIX_NODE, n->address->node_id, 8), pb_pack_in(n, a));
+}
 
 struct order {
     struct meta_server *s;
@@ -404,17 +437,11 @@ static struct status *give_up(struct meta_batch *b, const struct order *o,
         return NULL;
     }
     for (size_t i = 0; i < o->q->n_lost; i++) {
-        Sherd__V1__NodeDesc *n = sched_node(v, o->q->lost[i]);
-        n->state = SHERD__V1__NODE_STATE__NODE_GONE;
-        n->is_lost = true;
-        n->paused_until_ms = 0;
-        n->gone_at_ms = (uint64_t)loop_wall_ms(o->s->loop);
-        meta_batch_put(b, meta_key_in(o->a, META_PREFIX_NODE, o->q->lost[i], 8),
-                       pb_pack_in(n, o->a));
+        rescue_declare_lost(b, sched_node(v, o->q->lost[i]), (uint64_t)loop_wall_ms(o->s->loop));
         LOGW("metadata", "rescue: node %" PRIu64 " is declared lost; wipe its disk", o->q->lost[i]);
     }
     end_streams(b, o->s->tso.last + 1);
-    put_stage(b, stage == RESCUE_METADATA || stage == RESCUE_ALL ? RESCUE_ALL : RESCUE_SHARDS);
+    rescue_put_stage(b, stage == RESCUE_METADATA || stage == RESCUE_ALL ? RESCUE_ALL : RESCUE_SHARDS);
     return NULL;
 }
 

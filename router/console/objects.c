@@ -1,4 +1,4 @@
-/* Tables, keys, jobs, archives and stored settings, as this node's cache of the metadata has them. */
+/* Tables, jobs, archives and stored settings, as this node's cache of the metadata has them. */
 #include "console_internal.h"
 
 #include "archive/branch_space.h"
@@ -13,9 +13,6 @@
 #include "stats/stats.h"
 
 #include "sherd/v1/console.pb-c.h"
-
-#define KEY_SHOWN_BYTES 80
-#define COLOCATED_MARK 0xFF
 
 /* ---- where tables are ---- */
 
@@ -69,54 +66,6 @@ struct console_tables console_tables(struct router *r, struct arena *a)
         }
     }
     return out;
-}
-
-/* Appends " (1, x)" for as many leading columns as the rest of the key has. */
-static void put_key_values(const Sherd__V1__TableDesc *t, const Sherd__V1__IndexDesc *ix,
-                           struct reader *r, struct buf *out)
-{
-    SCOPED_ARENA(a);
-    size_t shown = 0;
-    for (; shown < ix->n_columns && !ix->inverted && reader_left(r) > 0; shown++) {
-        struct key_column column = index_key_column(t, ix->columns[shown]);
-        struct datum value;
-        if (column.locale != NULL || column.type >= CATALOG_FIRST_ID ||
-            reader_left(r) > KEY_SHOWN_BYTES ||
-            status_consume(key_get_datum(r, a, &column, &value))) {
-            break;
-        }
-        buf_printf(out, "%s", shown == 0 ? " (" : ", ");
-        if (value.is_null) {
-            buf_printf(out, "null");
-        } else {
-            type_output(&(struct type_io){0}, column.type, &value, out);
-        }
-    }
-    buf_printf(out, "%s", shown > 0 ? ")" : "");
-}
-
-void console_describe_key(const struct console_tables *tables, struct slice key, struct buf *out)
-{
-    struct reader r;
-    reader_init(&r, key);
-    const Sherd__V1__TableDesc *t = catalog_table_by_id(tables->catalog, read_u32(&r));
-    if (t == NULL) {
-        return;
-    }
-    buf_printf(out, "%s", t->name);
-    const Sherd__V1__IndexDesc *ix = table_index(t, read_u32(&r));
-    if (ix == NULL) {
-        return;
-    }
-    if (!ix->primary) {
-        buf_printf(out, ", index %s", ix->name);
-    }
-    if (index_has_bucket(t, ix) && reader_left(&r) >= 2) {
-        buf_printf(out, ", bucket %u", read_u16(&r));
-    }
-    if (reader_left(&r) > 0 && key.data[key.len - reader_left(&r)] != COLOCATED_MARK) {
-        put_key_values(t, ix, &r, out);
-    }
 }
 
 /* ---- the page "data" ---- */

@@ -7,6 +7,8 @@ Exit codes: 0 passed, 1 there are findings, 77 it cannot run here.
 import argparse
 import contextlib
 import functools
+import os
+import pathlib
 import random
 import shutil
 import signal
@@ -44,7 +46,18 @@ def cut_off(x, node):
     yield nemesis.Harm(lost=node.number)
 
 
-FAULTS = {**nemesis.PARTIAL_FAULTS,
+def damaged(x, node):
+    """Flips a bit in each table file of one node. Reads and compactions meet some, and a scrub finds the others."""
+    for path in pathlib.Path(node.data_dir).glob("*/*.ldb"):
+        with contextlib.suppress(FileNotFoundError), open(path, "r+b") as f:
+            at = x.rng.randrange(max(f.seek(0, os.SEEK_END), 1))
+            if byte := os.pread(f.fileno(), 1, at):
+                os.pwrite(f.fileno(), bytes([byte[0] ^ 1]), at)
+    yield nemesis.Harm()
+    until_success("check", "--replicas", node=node)
+
+
+FAULTS = {**nemesis.PARTIAL_FAULTS, "damaged-files": lambda x: damaged(x, x.cluster.storage[0]),
           "cut-zone": lambda x: cut_off(x, x.rng.choice(x.cluster.storage)), "cut-standby": lambda x: cut_off(x, x.cluster.standby),
           "killed-zone": lambda x: killed(x, [x.rng.choice(x.cluster.storage)]), "killed-primary": lambda x: killed(x, x.cluster.storage),
           "killed-standby": lambda x: killed(x, [x.cluster.standby])}
@@ -118,7 +131,7 @@ class Life:
     def suffer(self):
         """A restart would hide a leak, so processes are killed only in the first third of the run."""
         others = [name for name in FAULTS if name not in KILLS]
-        for share, names in (1 / 3, KILLS + self.rng.sample(others, 2)), (1, others):
+        for share, names in (1 / 3, KILLS + ["damaged-files", self.rng.choice(others)]), (1, others):
             deck = []
             while time.monotonic() < self.at(share):
                 deck = deck or self.rng.sample(names, len(names))

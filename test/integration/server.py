@@ -125,6 +125,13 @@ class Server:
         expect("Sanitizer" not in self.text(), self.text())
         return self.text()
 
+    def waits_to_rejoin(self, *parts, seconds=120):
+        """Starts it without a majority of its peers: it must say all of the parts, and is then stopped."""
+        self.spawn()
+        await_that(lambda: "rejoins its cluster" in self.text() or not self.is_up(), lambda: f"it rejoins:\n{self.text()}", seconds)
+        expect_text(self.text(), "rejoins its cluster", *parts)
+        expect(self.stop() == 0 and "sherdd: ready" not in self.text(), self.text())
+
     def is_up(self):
         return self.process is not None and self.process.poll() is None
 

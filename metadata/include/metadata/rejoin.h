@@ -41,13 +41,15 @@ struct rejoin_request {
     uint64_t incarnation; /* The caller has read it before it saw that the node wants to rejoin. */
     uint64_t data_id;     /* of the directory that the node has now */
     uint64_t wall_ms;
-    bool is_forced; /* An operator allows another directory, and a second rejoin within the interval. */
+    bool
+        is_forced; /* An operator allows another directory, and a second rejoin within the interval. */
 };
 
 /* *out_waits_for says why the caller has to ask again. If it is NULL, the fence is set. INVALID and DENIED
  * are final refusals. */
-struct status *rejoin_advance(struct fiber *f, struct meta_client *c, const struct rejoin_request *q,
-                              struct arena *a, const char **out_waits_for,
+struct status *rejoin_advance(struct fiber *f, struct meta_client *c,
+                              const struct rejoin_request *q, struct arena *a,
+                              const char **out_waits_for,
                               struct rejoin_fence *out_fence) STATUS_MUST_CHECK;
 
 #endif

@@ -8,7 +8,7 @@ import time
 from alert_rules import EXPRESSIONS, fires, samples_of
 
 from .deployment import sherd
-from .journal import FILLING, OUTAGES, SLOW_SYNC, STALL
+from .journal import FILLING, INJECTED, OUTAGES, SLOW_SYNC, STALL
 
 DELAY_SECONDS = 15
 # A link that has failed repeatedly is avoided for up to 600 rounds of probes, and an election timeout has five (server/links).
@@ -18,7 +18,8 @@ CAUSES = {**dict.fromkeys(("Down", "MajorityLost", "NoMetadataLeader", "ShardsWi
                            "ShardsUnderreplicated", "ArchiveFailing", "StandbyBehind", "StatementBlocked"), (OUTAGES, 0)),
           "LinksBroken": (OUTAGES, DETOUR_SECONDS), "NoFailureTolerated": (OUTAGES, DETOUR_SECONDS),
           "ManyErrors": (OUTAGES, 360), "SlowDisk": ((STALL, SLOW_SYNC), 360), "DiskStalls": ((*OUTAGES, SLOW_SYNC), 0),
-          "ClockLags": ((STALL,), 0), "DiskFillsUp": ((FILLING,), 60)}
+          "ClockLags": ((STALL,), 0), "DiskFillsUp": ((FILLING,), 60),
+          "FileDamaged": (OUTAGES, 0), **dict.fromkeys(("FileRepaired", "DiskFailing"), ((INJECTED,), 24 * 3600))}
 # These alerts report that a counter has risen within so many seconds. Each rise needs a fault.
 EVENTS = {"UnknownOutcomes": ("sherd_txn_unknown_total", 17 * 60), "BackupFailed": ("sherd_archive_failures_total", 62 * 60)}
 

@@ -72,7 +72,7 @@ def running(c):
     c.says("node keep 3", 0)
     add_row(c, 3)
     c.kill(1, 2, 3)
-    expect_text(refusal(c[4]), STALE)
+    c[4].waits_to_rejoin(STALE)
 
 
 def stale_while_cut_off(c):

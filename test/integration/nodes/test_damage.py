@@ -7,6 +7,7 @@ A seed chooses the cluster, the nodes, whether they run or are killed, and for e
 that has healed takes the next case, so a failure prints the seeds that its cluster has had. The outcomes are:
 
     healed      a node has reported a repair
+    rejoined    a file and its mirror were damaged, so the node has got all its replicas anew
     harmless    none was needed, as for a log of the state store, or bytes without a meaning
     refused     a single node has lost a table. It does not start, destroys nothing, and starts when the file is back
     degraded    a single node has lost rows. It says so, and reads of them fail
@@ -52,6 +53,10 @@ def is_table(name):
 
 def is_state_table(name):
     return re.fullmatch(r"state(\.\d+)?/\d+\.ldb", name)
+
+
+def mirror_of(name):
+    return "mirror/" + re.sub(r"\.(ldb|log)$", r"-\1", name) + ".copy"
 
 
 def names_in(folder):
@@ -267,11 +272,12 @@ class Case:
         self.is_encrypted, self.is_killed = self.rng.random() < 0.5, self.rng.random() < 0.5
         self.hits_rows = self.scope == "all three" and not self.is_encrypted and self.rng.random() < 0.5
         self.victims = self.rng.sample([1, 2, 3], 1 if self.scope == "one of three" else 3) if self.scope != "single" else [1]
+        self.hits_both_copies = self.scope == "one of three" and seed % 5 == 0
         self.done = []  # For each victim: its number, the file's name, what it had, and the damage.
 
     def __str__(self):
         return (f"seed {self.seed}: {self.scope}, {'encrypted' if self.is_encrypted else 'plain'}, "
-                f"{'killed' if self.is_killed else 'running'}" +
+                f"{'killed' if self.is_killed else 'running'}{', both copies' * self.hits_both_copies}" +
                 "".join(f"; node {n} {name} ({len(data)} bytes): {d.kind} at {d.offset}" for n, name, data, d in self.done))
 
     def choose_row(self, node, files):
@@ -282,7 +288,10 @@ class Case:
     def choose_any(self, site, node, files, before):
         """The last of three victims keeps its tables, and so has a good copy of each row."""
         spares_tables = self.scope == "all three" and node == self.victims[-1]
-        name = choose_file(self.rng, [name for name in files if not (spares_tables and is_state_table(name))])
+        names = [name for name in files if not (spares_tables and is_state_table(name))]
+        if self.hits_both_copies:
+            names = [name for name in names if "/" in name and mirror_of(name) in files]
+        name = choose_file(self.rng, names)
         data = files[name]
         if not data:
             return name, Damage("missing", 0, None, True)
@@ -299,6 +308,9 @@ class Case:
         name, damage = self.choose_row(node, files) if self.hits_rows else self.choose_any(site, node, files, before)
         inflict(f"{site.c[node].data}/{name}", damage)
         self.done.append((node, name, files[name], damage))
+        if self.hits_both_copies:
+            with contextlib.suppress(FileNotFoundError):
+                inflict(f"{site.c[node].data}/{mirror_of(name)}", damage)
         return True
 
     def start_without_table(self, site):
@@ -369,12 +381,14 @@ class Case:
         site.await_health()
         self.expect_tables_replaced(site)
         is_repaired = site.repairs(self.victims) > repairs
+        has_rejoined = any("rejoins its cluster" in c[n].text() for n in c)
+        expect(self.hits_both_copies or not has_rejoined, "a node has rejoined, although its mirror was intact")
         if rng.random() < 0.2:  # The repair must be on the disk.
             c.kill(*self.victims)
             c.start(*self.victims)
             site.await_health()
         site.read(*c)
-        return "healed" if is_repaired else "harmless"
+        return "rejoined" if has_rejoined else "healed" if is_repaired else "harmless"
 
 
 def run_cases(cases):
@@ -383,7 +397,7 @@ def run_cases(cases):
     with Servers(1 if cases[0].scope == "single" else 3, CONFIGURATION, start=False) as c:
         site, outcome = Site(c, cases[0].is_encrypted), None
         for case in cases:
-            if outcome in (None, "degraded", "FAILED") or case.hits_rows:
+            if outcome in (None, "degraded", "rejoined", "FAILED") or case.hits_rows:
                 site.reset()
             site.seeds.append(case.seed)
             try:

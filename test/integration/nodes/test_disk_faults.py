@@ -593,13 +593,21 @@ DAMAGES = [
 
 
 class Rot:
-    """A cluster with enough rows that a node's stores have every kind of file; node 3 is the one that rots."""
+    """A cluster with enough rows that a node's stores have every kind of file; node 3 is the one that rots.
+
+    It has had its rejoin of the day, so it refuses what it cannot repair."""
 
     def __init__(self, c):
         self.c = c
         self.node = os.path.join(c.dir, "node3")
         self.data = os.path.join(self.node, "data")
         make_table(c)
+        await_that(lambda: os.path.exists(f"{self.data}/mirror/raft"), "the cluster allows repairs")
+        c.kill(3)
+        for store in "raft", "mirror/raft":
+            shutil.rmtree(os.path.join(self.data, store))
+        c.start(3)
+        await_that(lambda: not os.path.exists(f"{self.data}/set-aside"), "node 3 has all its replicas again")
         conn = c.connect(1)
         for i in range(10):
             query(conn, f"INSERT INTO kept SELECT g, repeat('x', 500) FROM generate_series({i * 2000}, {i * 2000 + 1999}) g")
@@ -798,6 +806,7 @@ def main():
     worlds = []
     cases = [c for c in rot_cases(lambda: worlds[0]) if part in c[0]]
     if cases:
+        os.environ["SHERD_LOOPS"] = "1"  # so that the rows come back into state/
         with Cluster() as c:
             worlds.append(Rot(c))
             code |= run_cases(cases)

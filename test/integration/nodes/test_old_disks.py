@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""A node that is started from an older copy of its data directory is refused, and no healthy one is.
+"""A node that is started from an older copy of its data directory does not use it, and no healthy one is refused.
 
 With a number as argument it does so many rounds of each instead, with random nodes and moments.
 """
@@ -51,9 +51,9 @@ def one_copy_is_refused(n):
     n.kill(1, 2, 3)
     copy(n, "cold", "data", 2)
     n[1].spawn()
-    n[2].refuses("is stale: node 1 has seen", seconds=120)
+    n[2].waits_to_rejoin("is stale: node 1 has seen")
     n.kill(1, 2, 3)
-    n[2].refuses("data directory is stale", seconds=120)  # also without the witness
+    n[2].waits_to_rejoin("data directory is stale")  # also without the witness
     n.start(1, 3)
     has(n, 100, 1, 3)
 
@@ -92,8 +92,8 @@ def every_copy_is_refused(n, rounds):
         n.kill(victim)
         copy(n, "data", "true", victim)
         copy(n, "cold", "data", victim)
-        n[3 - victim].spawn()
-        n[victim].refuses("data directory is stale", seconds=120)
+        n[victim].waits_to_rejoin("data directory is stale")
+        n.start(3 - victim)
         has(n, rows, 3)
         copy(n, "true", "data", victim)
         n.start(victim)

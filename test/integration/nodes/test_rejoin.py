@@ -9,6 +9,7 @@ import shutil
 import sys
 
 from cluster import query
+from nodes.test_damage import PAGE, admin
 from server import expect_text, run_cases
 from servers import Servers
 from waiting import await_that, expect
@@ -113,6 +114,20 @@ def an_empty_directory_rejoins_only_on_request(n):
     expect("rejoins" not in n[1].text(), "the option has replaced an intact directory")
 
 
+def a_running_node_rejoins_if_a_table_of_its_log_is_lost(n):
+    """It still has --rejoin, which allows a second one."""
+    query(n.connect(), "UPDATE filled SET id = id")
+    admin(n[1], "Flush")
+    for path in glob.glob(f"{n[1].data}/raft/*.ldb") + glob.glob(f"{n[1].data}/mirror/raft/*-ldb.copy"):
+        with contextlib.suppress(FileNotFoundError), open(path, "r+b") as f:
+            f.seek(PAGE + 10)
+            f.write(bytes(16))
+    n.sherd("check --replicas", via=2)  # Its answer depends on the moment of the restart.
+    await_that(lambda: n[1].text().count("sherdd: ready") == 2, lambda: f"it is ready again:\n{n[1].text()}", PATIENCE_S)
+    expect_text(n[1].text(), "damaged data", "rejoins")
+    await_healed(n, 1)
+
+
 def a_copy_elsewhere_cannot_rejoin(n):
     copy = n.add(4, {"node.id": 1, "cluster.initial": None, "cluster.join": f"127.0.0.1:{n[2].ports['grpc']}"})
     with told_to_rejoin(copy):
@@ -133,7 +148,8 @@ def main():
         return run_cases([(case.__name__.replace("_", " "), lambda case=case: case(n)) for case in (
             a_lost_log_is_replaced_while_clients_write, a_second_loss_within_a_day_needs_a_person,
             without_a_majority_it_waits_and_intact_files_end_that, a_stale_directory_is_replaced_and_kept_meanwhile,
-            an_empty_directory_rejoins_only_on_request, a_copy_elsewhere_cannot_rejoin)])
+            an_empty_directory_rejoins_only_on_request, a_running_node_rejoins_if_a_table_of_its_log_is_lost,
+            a_copy_elsewhere_cannot_rejoin)])
 
 
 if __name__ == "__main__":

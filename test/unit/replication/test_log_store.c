@@ -3,6 +3,7 @@
 #include "wire.h"
 
 #include "base/mem.h"
+#include "replication/rejoin.h"
 #include "simulated/mem_disk.h"
 #include "simulated/sim.h"
 
@@ -232,6 +233,24 @@ static void replicas_are_created_once(void **state)
     create(b, 3, 6);
 }
 
+/* Group 3 has given out the ids up to 5, group 4 has ended, and group 7 is newer than the rejoin. */
+static void a_fence_keeps_old_replicas_out(void **state)
+{
+    struct bench *b = *state;
+    struct rejoin_fence fence = {7, 1, (uint64_t[]){3}, (uint64_t[]){5}};
+    assert_null(rejoin_write_fence(b->store, &fence, 1));
+    power_cut(b);
+    static const uint64_t old[][2] = {{3, 1}, {3, 5}, {4, 1}, {6, 99}};
+    for (size_t i = 0; i < sizeof(old) / sizeof(*old); i++) {
+        struct numbered_op x = {.op = {.kind = LOG_CREATE, .group = old[i][0], .replica_id = old[i][1]}};
+        run(b, &x);
+        assert_true(status_is(x.op.st, STATUS_ALREADY_EXISTS));
+        status_free(x.op.st);
+    }
+    create(b, 3, 6);
+    create(b, 7, 1);
+}
+
 /* A checkpoint's record and the entries that it lets go are one step. */
 static void a_snapshot_drops_the_prefix(void **state)
 {
@@ -351,7 +370,7 @@ int main(void)
         TEST(entries_survive_a_power_cut),    TEST(operations_keep_their_order),
         TEST(replicas_are_created_once),      TEST(a_snapshot_drops_the_prefix),
         TEST(damage_names_group_and_index),   TEST(a_record_belongs_to_its_key),
-        TEST(a_failed_write_reports_nothing),
+        TEST(a_failed_write_reports_nothing), TEST(a_fence_keeps_old_replicas_out),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

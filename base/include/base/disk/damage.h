@@ -16,6 +16,10 @@ struct damage {
 void damage_add_metrics(void);
 /* A file that is listed and not yet repaired keeps its entry. `what` must not quote a key or a row. */
 void damage_found(const char *path, const char *what);
+/* For a table of a synced store that its mirror cannot repair. No peer has those records. */
+void damage_found_loss(const char *path);
+/* The path of the first such file, or NULL. */
+const char *damage_first_loss(void);
 /* Does nothing unless the file is listed as damaged. */
 void damage_repaired(const char *path);
 /* Copies all files that are not repaired, and the latest repairs, in the order in which they were found. */

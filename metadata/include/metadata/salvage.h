@@ -1,0 +1,32 @@
+/* The metadata's part in a salvage, which makes a cluster of one node out of a damaged data directory. */
+#ifndef METADATA_SALVAGE_H
+#define METADATA_SALVAGE_H
+
+#include "metadata/client.h"
+#include "replication/group.h"
+
+struct salvaged_catalog {
+    size_t table_count, shard_count;
+    Sherd__V1__TableDesc **tables;
+    char **table_names; /* database.schema.table */
+    Sherd__V1__ShardDesc **shards;
+};
+
+/* NOT_FOUND if the store has no metadata, and a hole's error if a part of it is lost. */
+struct status *salvage_read_catalog(struct store *state, struct arena *a,
+                                    struct salvaged_catalog *out) STATUS_MUST_CHECK;
+
+struct salvage_loss {
+    uint64_t shard_id;
+    struct slice start, end; /* around all that it has lost */
+    uint64_t last_commit;
+    Sherd__V1__RescuedShard *record; /* The next function sets it. */
+};
+
+/* Leaves the metadata as both commands of a rescue would, with all other nodes declared lost. The first
+ * start then makes the shard map from the replicas that are there. */
+struct status *salvage_metadata(struct fiber *f, struct group_host_options node,
+                                bool may_lack_changes, struct salvage_loss *losses, size_t count,
+                                struct arena *a) STATUS_MUST_CHECK;
+
+#endif

@@ -1,0 +1,98 @@
+/* See metadata/salvage.h. */
+#include "metadata/salvage.h"
+
+#include "base/scoped.h"
+#include "forced.h"
+#include "keys.h"
+
+static struct status *read_catalog(struct meta_fsm *fsm, struct arena *a,
+                                   struct salvaged_catalog *out)
+{
+    TRY(meta_fsm_load(fsm));
+    out->shard_count = meta_read_all(&fsm->map, META_PREFIX_SHARD,
+                                     &sherd__v1__shard_desc__descriptor, a, &out->shards);
+    if (out->shard_count == 0) {
+        return status_new(NOT_FOUND, "this node has no replica of the metadata group");
+    }
+    struct rescue_tables tables = rescue_tables_read(&fsm->map, a);
+    out->tables = tables.all;
+    out->table_count = tables.count;
+    out->table_names = ARENA_ARRAY(a, char *, tables.count + 1);
+    for (size_t i = 0; i < tables.count; i++) {
+        out->table_names[i] = rescue_table_name(&fsm->map, tables.all[i], a);
+    }
+    return NULL;
+}
+
+struct status *salvage_read_catalog(struct store *state, struct arena *a,
+                                    struct salvaged_catalog *out)
+{
+    struct meta_fsm fsm;
+    meta_fsm_init(&fsm, state);
+    struct status *st = read_catalog(&fsm, a, out);
+    meta_fsm_deinit(&fsm);
+    return st;
+}
+
+struct amendment {
+    uint64_t node_id, wall_ms;
+    bool may_lack_changes;
+    struct salvage_loss *losses;
+    size_t count;
+    struct arena *arena;
+};
+
+static void put_losses(struct meta_batch *b, const struct amendment *x)
+{
+    struct rescue_tables tables = rescue_tables_read(&b->work, x->arena);
+    for (struct salvage_loss *loss = x->losses; loss < x->losses + x->count; loss++) {
+        Sherd__V1__KeyRange range = SHERD__V1__KEY_RANGE__INIT;
+        Sherd__V1__ShardDesc part = SHERD__V1__SHARD_DESC__INIT;
+        range.start = pb_bytes(loss->start);
+        range.end = pb_bytes(loss->end);
+        part.shard_id = loss->shard_id;
+        part.range = &range;
+        loss->record = rescue_loss(&tables, &part, x->arena);
+        loss->record->node_id = x->node_id;
+        loss->record->last_commit = loss->last_commit;
+        loss->record->rescued_at_ms = x->wall_ms;
+        rescue_put_loss(b, loss->record);
+    }
+}
+
+static void amend(struct meta_batch *b, void *ctx)
+{
+    const struct amendment *x = ctx;
+    SCOPED_ARENA(a);
+    Sherd__V1__NodeDesc **nodes = NULL;
+    size_t count =
+        meta_read_all(&b->work, META_PREFIX_NODE, &sherd__v1__node_desc__descriptor, a, &nodes);
+    bool has_peers = false;
+    for (size_t i = 0; i < count; i++) {
+        if (nodes[i]->address->node_id != x->node_id &&
+            nodes[i]->state != SHERD__V1__NODE_STATE__NODE_GONE) {
+            has_peers = true;
+            rescue_declare_lost(b, nodes[i], x->wall_ms);
+        }
+    }
+    put_losses(b, x);
+    struct slice own_loss = meta_key_in(a, META_PREFIX_RESCUED, META_GROUP_ID, sizeof(uint64_t));
+    bool is_complete = !has_peers && !x->may_lack_changes;
+    if (is_complete && omap_get(&b->fsm->map, own_loss) == NULL) {
+        meta_batch_delete(b, own_loss);
+    }
+    rescue_put_stage(b, is_complete ? RESCUE_SHARDS : RESCUE_ALL);
+}
+
+struct status *salvage_metadata(struct fiber *f, struct group_host_options node,
+                                bool may_lack_changes, struct salvage_loss *losses, size_t count,
+                                struct arena *a)
+{
+    struct amendment x = {.node_id = node.node_id,
+                          .wall_ms = (uint64_t)loop_wall_ms(node.loop),
+                          .may_lack_changes = may_lack_changes,
+                          .losses = losses,
+                          .count = count,
+                          .arena = a};
+    return rescue_force_with(f, node, amend, &x);
+}
