@@ -101,7 +101,7 @@ struct set_aside {
     struct gate ended;
 };
 
-static uint64_t measured_bytes; /* nftw() passes no context. */
+static _Thread_local uint64_t measured_bytes; /* nftw() passes no context. */
 
 static int add_size(const char *path, const struct stat *info, int kind, struct FTW *walk)
 {
