@@ -121,7 +121,11 @@ Status Damage::load_holes(Slice record)
     }
     Guard lock(mutex_);
     for (uint64_t file : files_with_holes(record)) {
-        report(file, "some of its keys were lost before this start");
+        auto known = files_.find(file);
+        report(file, known != files_.end() && known->second.is_live
+                         ? "some of its keys were lost before this start"
+                         : "it has been compacted without some of its keys, so a copy of it cannot "
+                           "be put back");
     }
     return {};
 }
@@ -219,7 +223,13 @@ static std::pair<std::string, std::string> range_of(const FileMetaData &file,
     Slice first = index != nullptr && block > 0 ? border(block - 1) : file.smallest.user_key();
     Slice last =
         index != nullptr && block + 1 < index->count ? border(block) : file.largest.user_key();
-    return {first.ToString(), last.ToString() + '\0'};
+    Slice rest = index != nullptr ? theirs(ldb_block_value(index, block)) : Slice();
+    uint64_t skipped = 0;
+    bool ends_space = GetVarint64(&rest, &skipped) && GetVarint64(&rest, &skipped) &&
+                      rest.size() == sizeof(uint32_t) + 1;
+    return {first.ToString(), ends_space
+                                  ? std::string(1, static_cast<char>(rest[sizeof(uint32_t)] + 1))
+                                  : last.ToString() + '\0'};
 }
 
 /* A file that is not listed is new, or a staged one. One that is no longer live has been read in
@@ -309,14 +319,22 @@ std::string Damage::kept_path(uint64_t file) const
     return TableFileName(dir_ + KEPT_FOLDER, file);
 }
 
+/* A file with the name of one that was removed before has been put back by an operator, and may be intact. */
+static bool link_anew(const std::string &path, const std::string &kept)
+{
+    return access(path.c_str(), F_OK) != 0 ? access(kept.c_str(), F_OK) == 0
+                                           : (unlink(kept.c_str()) == 0 || errno == ENOENT) &&
+                                                 link(path.c_str(), kept.c_str()) == 0;
+}
+
 Status Damage::keep(uint64_t file)
 {
     if (hole_list_has_file(holes_, file)) {
         std::string folder = dir_ + KEPT_FOLDER;
         std::string path = TableFileName(dir_, file);
         bool is_kept = (mkdir(folder.c_str(), 0755) == 0 || errno == EEXIST) &&
-                       (link(path.c_str(), kept_path(file).c_str()) == 0 || errno == EEXIST) &&
-                       fs_sync_dir(folder.c_str()) && fs_sync_dir(dir_.c_str());
+                       link_anew(path, kept_path(file)) && fs_sync_dir(folder.c_str()) &&
+                       fs_sync_dir(dir_.c_str());
         if (!is_kept) { /* It stays where it is, and the next removal of files tries again. */
             return Status::IOError(path, strerror(errno));
         }

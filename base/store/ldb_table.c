@@ -163,12 +163,21 @@ void ldb_table_destroy(struct ldb_table *t)
     mem_free(t);
 }
 
+/* The first byte of a key names its *space*, such as the rows or the catalog. No block has keys of two. */
+static bool is_other_space(struct slice last, struct slice next)
+{
+    return last.len > 0 && next.len > 0 && last.data[0] != next.data[0];
+}
+
 /* An index stays in memory, so it gets a short key between the block's last and `next` if there is
  * one: the beginning of `next`, with the tag that comes first. */
 static void index_block(struct ldb_table *t, struct slice next)
 {
     struct slice last = ldb_untagged(buf_slice(&t->last));
     size_t len = slice_shared(last, next) + 1;
+    if (is_other_space(last, next)) { /* If the block is lost, the spaces in between are not. */
+        buf_put_u8(&t->place, last.data[0]);
+    }
     if (len < last.len && len < next.len) {
         uint64_t tag = htole64(LDB_FIRST_TAG);
         buf_clear(&t->last);
@@ -185,7 +194,8 @@ void ldb_table_add(struct ldb_table *t, struct slice key, struct slice value)
     /* A long value gets a block of its own. The cache may not keep such a block, so every seek that
      * ends at a key before it would read it again. */
     enum { LONG_VALUE_BYTES = 256 << 10 };
-    if (value.len >= LONG_VALUE_BYTES && t->data.count != 0) {
+    if (t->data.count != 0 && (value.len >= LONG_VALUE_BYTES ||
+                               is_other_space(ldb_untagged(buf_slice(&t->last)), ldb_untagged(key)))) {
         write_block(t, &t->data, &t->place);
     }
     if (t->place.len != 0) {
