@@ -9,6 +9,7 @@
 #include "branch_check.h"
 
 #include "api/archive_messages.h"
+#include "catalog/table.h"
 #include "metadata/large_catalog.h"
 #include "metadata/rescue.h"
 #include "metadata/timestamps.h"
@@ -23,7 +24,7 @@ enum { LANES_A_NODE = 2, LANES_MAX = 64, PROGRESS_BYTES_PER_MS = 1024 };
 
 struct errand {
     Sherd__V1__ArchivePiece *piece;
-    bool with_base;
+    const Sherd__V1__ArchiveSpace *space;
 };
 
 struct backup {
@@ -184,7 +185,7 @@ static struct status *write_file(struct fiber *f, struct backup *b, const struct
     q.range = piece->left;
     q.from = b->m->from;
     q.to = b->m->to;
-    q.with_base = e->with_base && !(bug_on(BUG_BACKUP_NO_BASE) && b->m->chain != job->id);
+    q.with_base = e->space->has_base && !(bug_on(BUG_BACKUP_NO_BASE) && b->m->chain != job->id);
     q.watch_from = job->archive[0] != '\0' ? archive_oldest_hold(b->run->router, q.from) : 0;
     task.url = job->url;
     task.key_id = place_key(b->place);
@@ -234,6 +235,26 @@ static struct status *note(struct fiber *f, struct backup *b)
     return st;
 }
 
+/* A dropped table is wiped only after a backup has passed its end, and only the wipe ends its damage. So
+ * its past is given up, as if it had been collected. */
+static struct status *give_up_if_dropped(const struct backup *b, const struct errand *e,
+                                         struct status *st)
+{
+    if (!status_is(st, STATUS_CORRUPT)) {
+        return st;
+    }
+    struct catalog *c = catalog_current(router_catalog(b->run->router));
+    const Sherd__V1__TableDesc *t = catalog_table_by_id(c, e->space->table_id);
+    bool is_dropped = t == NULL || table_index(t, e->space->index_id) == NULL;
+    catalog_unref(c);
+    if (!is_dropped) {
+        return st;
+    }
+    struct status *lost = status_sql(INVALID, "72000", "a dropped table cannot be read: %s", st->message);
+    status_free(st);
+    return status_hint(lost, "Back up again. The archive will have a gap.");
+}
+
 static void lane(struct fiber *f, void *arg)
 {
     struct backup *b = arg;
@@ -245,7 +266,7 @@ static void lane(struct fiber *f, void *arg)
                 st = note(f, b);
                 st = st != NULL ? st : write_file(f, b, e);
             } while (job_retries(f, b->run, &st));
-            keep_first(&b->st, st);
+            keep_first(&b->st, give_up_if_dropped(b, e, st));
         }
         b->done++;
     }
@@ -257,7 +278,7 @@ static struct status *write_files(struct fiber *f, struct backup *b)
         const Sherd__V1__ArchiveSpace *s = b->m->spaces[i];
         for (size_t k = 0; k < s->n_pieces; k++) {
             TRY(ARENA_ROOM(b->a, b));
-            b->v[b->n++] = (struct errand){s->pieces[k], s->has_base};
+            b->v[b->n++] = (struct errand){s->pieces[k], s};
         }
     }
     b->run->job->bytes = manifest_bytes(b->m);
