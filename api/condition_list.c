@@ -114,7 +114,7 @@ const struct condition conditions[CONDITION_COUNT] = {
     [CONDITION_FILE_REPAIRED] = {
         .name = "FileRepaired", .severity = SEVERITY(NOTICE), .source = CONDITION_OF_NODE,
         .counted = "files that were repaired within the last day",
-        .remedy = "Nothing was lost. Look for disk errors in the kernel's log, and for programs that change the data directory.",
+        .remedy = "Look for disk errors in the kernel's log, and for programs that change the data directory.",
         .page = "operating/check.md#damaged-files"},
     [CONDITION_DISK_FAILING] = {
         .name = "DiskFailing", .severity = SEVERITY(NOTICE), .source = CONDITION_OF_NODE,

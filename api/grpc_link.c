@@ -707,7 +707,7 @@ static bool inbound_hello(struct node_stream *s, struct slice message)
     struct rpc_wire_hello hello;
     struct status *st = NULL;
     if (l->node_id == 0) {
-        st = status_new(UNAVAILABLE, "this node has no id yet");
+        st = status_new(UNAVAILABLE, "this node is still joining its cluster");
     } else if (!read_hello(message, &hello)) {
         st = status_new(INVALID, "the stream does not begin with a hello");
     } else {

@@ -98,7 +98,7 @@ groups:
         expr: max without (name) (sherd_condition{name="FileRepaired"}) > 0
         labels: {severity: warning}
         annotations:
-          summary: "Files that were repaired within the last day: {{ $labels.instance }}. Nothing was lost. Look for disk errors in the kernel's log, and for programs that change the data directory. See docs/operating/check.md#damaged-files."
+          summary: "Files that were repaired within the last day: {{ $labels.instance }}. Look for disk errors in the kernel's log, and for programs that change the data directory. See docs/operating/check.md#damaged-files."
       - alert: SherdDiskFailing
         expr: max without (name) (sherd_condition{name="DiskFailing"}) > 0
         labels: {severity: warning}

@@ -139,6 +139,9 @@ void damage_state_wanted(struct group *g, uint64_t node_id, const struct wire_me
 void damage_tick_group(struct group *g)
 {
     const struct raft *r = &g->raft;
+    if (!list_is_empty(&g->gets)) { /* The hole that has held a snapshot back may have closed. */
+        host_schedule(g->host, g);
+    }
     if (!g->fsm->lacks_state) {
         return;
     }
@@ -161,6 +164,20 @@ void damage_tick_group(struct group *g)
 static bool has_holes(const struct group_host *h)
 {
     return store_has_hole(h->opt.state, slice_make(NULL, 0), slice_str("\xff"));
+}
+
+bool damage_has_hole(struct group *g)
+{
+    struct key_range ranges[INSTALL_RANGES_MAX] = {0};
+    size_t count = has_holes(g->host) ? g->fsm->ranges(g->fsm, ranges, INSTALL_RANGES_MAX) : 0;
+    bool has = false;
+    for (size_t i = 0; i < count; i++) {
+        has |= store_has_hole(g->host->opt.state, buf_slice(&ranges[i].start),
+                              buf_slice(&ranges[i].end));
+        buf_deinit(&ranges[i].start);
+        buf_deinit(&ranges[i].end);
+    }
+    return has;
 }
 
 /* The ranges of all replicas that meet a hole. */

@@ -19,4 +19,7 @@ void damage_tick_group(struct group *g);
 bool damage_keeps_logs(const struct group_host *h, uint64_t bytes_max);
 void damage_tick_host(struct group_host *h);
 
+/* Whether any of its keys are in a hole. */
+bool damage_has_hole(struct group *g);
+
 #endif

@@ -99,7 +99,7 @@ static bool handle_conflict(struct group *g, uint64_t index)
     /* A restart has forgotten the commit index; the state knows. */
     if (index <= g->stored_applied || index <= g->applied_index) {
         group_fail_damaged(g, "the leader contradicts an entry that is applied here: other nodes "
-                              "may be running on stale data directories");
+                              "may be running on stale data directories, so keep this one");
         return true;
     }
     if (rule_drop_truncation(g)) {

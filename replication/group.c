@@ -747,8 +747,8 @@ static struct status *read_applied(struct group *g)
     if (st == NULL && !found && g->image.has_moved) {
         st = status_hint(status_new(CORRUPT, "damaged state: group %llu is not in state store %u",
                                     (unsigned long long)g->id, g->host->home),
-                         "The state store is older than the log store: restore the newest, or "
-                         "let the node join with an empty data directory and an unused node.id.");
+                         "The state store is older than the log store: restore the newest. Without "
+                         "other nodes, see sherdd --salvage.");
     }
     return st;
 }
@@ -801,8 +801,8 @@ static struct status *open_image(struct fiber *f, struct group *g)
             (unsigned long long)g->id, (unsigned long long)g->stored_applied,
             (unsigned long long)g->image.snapshot.index);
         return status_hint(st,
-                           "The state store is older than the log store: restore the newest, or "
-                           "let the node join with an empty data directory and an unused node.id.");
+                           "The state store is older than the log store: restore the newest. Without "
+                           "other nodes, see sherdd --salvage.");
     }
     /* An entry is durable before it is committed, and committed before it is applied. */
     uint64_t last = g->image.first_index + g->image.count - 1;
@@ -813,8 +813,8 @@ static struct status *open_image(struct fiber *f, struct group *g)
             (unsigned long long)g->id, (unsigned long long)last,
             (unsigned long long)g->stored_applied);
         return status_hint(
-            st, "The log store is stale, and has lost votes and entries. Restore the newest one, "
-                "or let the node join with an empty data directory and an unused node.id.");
+            st, "The log store is stale, and has lost votes and entries. Restore the newest one. "
+                "Without other nodes, see sherdd --salvage.");
     }
     return NULL;
 }

@@ -17,6 +17,7 @@
  * was installed. Reading runs on the install worker; a session whose job is out is freed when it
  * comes back.
  */
+#include "damage.h"
 #include "rules.h"
 
 #include "base/disk/budget.h"
@@ -108,9 +109,10 @@ static struct raft_snapshot *snapshot_now(struct group *g)
     return s;
 }
 
-static bool withholds_state(const struct group *g)
+/* A snapshot would fail at a hole, and be begun again and again. */
+static bool withholds_state(struct group *g)
 {
-    return g->fsm->withholds_state || g->fsm->lacks_state;
+    return g->fsm->withholds_state || g->fsm->lacks_state || damage_has_hole(g);
 }
 
 void install_run_gets(struct group *g)

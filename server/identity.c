@@ -93,8 +93,8 @@ static _Atomic uint64_t last_generation;
 static struct status *damaged(const char *path, const char *state)
 {
     return status_hint(status_new(CORRUPT, "%s/identity is %s", path, state),
-                       "Restore the file from a copy, or give the node a new directory and a new "
-                       "node id.");
+                       "Restore the file from a copy, however old. If other nodes have its data, you can "
+                       "also move the directory aside and start the server once with --rejoin.");
 }
 
 /* The directory is of a cluster that this binary can be in. */

@@ -579,8 +579,9 @@ int main(int argc, char **argv)
             return 1;
         }
     }
-    bool is_offline = m.is_rescue || m.salvage_dir != NULL;
-    m.fiber = fiber_spawn(m.node.loop, FIBER_STACK_LARGE, is_offline ? rescue_fiber : main_fiber, &m);
+    m.node.is_offline = m.is_rescue || m.salvage_dir != NULL;
+    m.fiber = fiber_spawn(m.node.loop, FIBER_STACK_LARGE,
+                          m.node.is_offline ? rescue_fiber : main_fiber, &m);
     loop_uv_run(m.node.loop);
     loop_uv_destroy(m.node.loop);
     log_shutdown();

@@ -311,7 +311,6 @@ struct status *node_open_stores(struct node *n)
     TRY(node_stores_inspect(n));
     node_space_open(n);
     char *log_path = mem_printf("%s/raft", c->data_dir);
-    char *state_path = mem_printf("%s/state", c->data_dir);
     struct store_options log_options = {
         .name = "raft",
         .write_buffer_bytes = c->memtable_bytes.log,
@@ -333,7 +332,7 @@ struct status *node_open_stores(struct node *n)
         st = node_scrub_small_files(n);
     }
     if (st == NULL) {
-        st = store_leveldb_open(state_path, &state_options, &n->state);
+        st = node_stores_open_state(n, 0, &state_options, &n->state);
     }
     if (st == NULL) {
         size_t cache_mb = c->cache_mb != 0 ? c->cache_mb : CONFIG_CACHE_MB;
@@ -345,7 +344,6 @@ struct status *node_open_stores(struct node *n)
         store_set_whole_files_bytes(n->state, STORE_WHOLE_FILES_NEVER);
     }
     mem_free(log_path);
-    mem_free(state_path);
     return st;
 }
 

@@ -25,6 +25,7 @@ struct node {
     struct node_loops loops; /* the parts of each loop; those below are the ones of loop 0 */
     struct config *config;
     const char *accept_old_disk; /* the cluster's name as the operator gave it; or NULL */
+    bool is_offline;             /* It only works on its files, as for --rescue-metadata. */
     bool is_told_to_rejoin;      /* by --rejoin */
     const char *loss;            /* why the former process has found that it must rejoin; or NULL */
     bool has_rejoined;           /* node_start() has done only that, and a restart has to follow. */

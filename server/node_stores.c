@@ -15,6 +15,7 @@
 #include "base/store_many.h"
 #include "node.h"
 #include "replication/homes.h"
+#include "set_aside.h"
 #include "shard/column_cache.h"
 
 #include <errno.h>
@@ -138,20 +139,49 @@ static struct status *inspect(const struct node *n, const char *name, struct sto
     return store_inspect(arena_printf(a, "%s/%s", n->config->data_dir, name), &o);
 }
 
-struct status *node_stores_inspect(struct node *n)
+static struct status *inspect_state(const struct node *n, unsigned index, bool must_exist)
 {
     SCOPED_ARENA(a);
+    return inspect(n, node_stores_name(a, index),
+                   (struct store_options){.replayed = true, .must_exist = must_exist});
+}
+
+/* Peers can fill a state store again, as long as the log store has its replicas' votes. */
+static bool may_replace(const struct node *n, const struct status *st)
+{
+    return status_is(st, STATUS_CORRUPT) && n->repairs.may_rejoin && !n->is_offline;
+}
+
+struct status *node_stores_inspect(struct node *n)
+{
     bool is_member = n->identity.is_member;
     note_identity(n, &n->identity);
     TRY(inspect(n, "raft", (struct store_options){.synced = true, .must_exist = is_member}));
     for (unsigned i = 0; i < LOOPS_MAX; i++) {
-        if (i == 0 || has_store(n, i)) {
-            TRY(inspect(
-                n, node_stores_name(a, i),
-                (struct store_options){.replayed = true, .must_exist = i == 0 && is_member}));
+        struct status *st =
+            i == 0 || has_store(n, i) ? inspect_state(n, i, i == 0 && is_member) : NULL;
+        if (st != NULL && !may_replace(n, st)) {
+            return st;
         }
+        status_free(st);
     }
     return NULL;
+}
+
+struct status *node_stores_open_state(const struct node *n, unsigned index,
+                                      const struct store_options *o, struct store **out)
+{
+    SCOPED_ARENA(a);
+    const char *path = store_path(n, a, index);
+    struct status *st = store_inspect(path, o);
+    if (may_replace(n, st)) {
+        LOGW("server", "%s. The store is set aside, and the other nodes fill a new one",
+             st->message);
+        status_free(st);
+        st = set_aside_state(n->config->data_dir, node_stores_name(a, index));
+    }
+    TRY(st);
+    return store_leveldb_open(path, o, out);
 }
 
 struct status *node_scrub_small_files(struct node *n)
@@ -187,7 +217,7 @@ static struct status *open_store(void *ctx, unsigned index, bool must_exist, str
                               .must_exist = must_exist};
     node_stores_allow_repairs(n, a, node_stores_name(a, index), &o);
     struct store *store = NULL;
-    TRY(store_leveldb_open(store_path(n, a, index), &o, &store));
+    TRY(node_stores_open_state(n, index, &o, &store));
     /* The log is about to rely on this directory, so its name must survive a power cut. */
     struct status *st = must_exist ? NULL : node_stores_sync_directory(c->data_dir);
     if (st == NULL && o.mirror == NULL && has_mirrors(n)) { /* They have begun meanwhile. */

@@ -27,6 +27,10 @@ struct status *node_stores_remove_directory(const char *path) STATUS_MUST_CHECK;
 
 /* The first step of a start. Inspects all stores (base/store/inspect.h), and changes no file. */
 struct status *node_stores_inspect(struct node *n) STATUS_MUST_CHECK;
+/* After the log store. Replaces a store that is lost by an empty one, if peers can fill that. */
+struct status *node_stores_open_state(const struct node *n, unsigned index,
+                                      const struct store_options *o,
+                                      struct store **out) STATUS_MUST_CHECK;
 /* Completes the options of the store in that folder with the repairs that the cluster version allows. */
 void node_stores_allow_repairs(const struct node *n, struct arena *a, const char *name,
                                struct store_options *o);

@@ -205,7 +205,7 @@ static struct status *ask_peers(struct fiber *f, struct asking *x)
     }
     if (x->refusal == NULL && x->problem == NULL) {
         return status_hint(status_new(INVALID, "the configuration names no other node"),
-                           "Set cluster.initial or cluster.join.");
+                           "Set cluster.join to the gRPC address of a running node.");
     }
     return x->refusal;
 }
@@ -233,7 +233,7 @@ static struct status *begin_anew(struct node *n, uint64_t node_id, const Sherd__
     }
     struct identity *id = &n->identity;
     const char *dir = n->config->data_dir;
-    TRY(set_aside_stores(dir, (uint64_t)loop_wall_ms(n->loop)));
+    TRY(set_aside_stores(dir));
     id->node_id = node_id;
     id->cluster_id = r->cluster_id;
     id->version = r->version;

@@ -14,6 +14,7 @@
 #include "replication/salvage.h"
 #include "router/row_key.h"
 #include "salvage_copy.h"
+#include "set_aside.h"
 #include "shard/salvage.h"
 
 #include <errno.h>
@@ -37,6 +38,7 @@ struct salvage {
     struct salvaged_catalog catalog;
     uint64_t *logged_groups;
     size_t logged_count;
+    bool had_peers;
     bool may_lack_changes; /* of the metadata */
     struct {
         struct salvage_loss *v;
@@ -210,7 +212,8 @@ static struct status *empty_holes(struct salvage *x)
             }
         }
         if (x->states[i] != NULL) {
-            TRY(salvage_store(x->states[i], restored, n, x->arena, &x->found[i]));
+            TRY(salvage_store(x->states[i], restored, n, tso_of_wall((int64_t)x->wall_ms), x->arena,
+                              &x->found[i]));
         }
     }
     return NULL;
@@ -241,15 +244,23 @@ static struct status *add_loss(struct salvage *x, const struct salvaged_shard *s
 static void report_range(struct salvage *x, const char *what, const struct lost_keys *keys)
 {
     for (size_t i = 0; i < x->catalog.table_count; i++) {
-        router_describe_lost_keys(x->catalog.tables[i], x->catalog.table_names[i], what, keys,
-                                  &x->report);
+        const Sherd__V1__TableDesc *t = x->catalog.tables[i];
+        router_describe_lost_keys(t, x->catalog.table_names[i], what, keys, &x->report);
+        if (salvage_is_shared(&x->catalog, t, keys->start, keys->end)) {
+            buf_printf(&x->report,
+                       "  %s: those of the rows that this branch shares with its parent\n",
+                       x->catalog.table_names[i]);
+        }
     }
 }
 
 static struct status *report_gaps(struct salvage *x, unsigned home, const struct salvaged_shard *s)
 {
-    static const char *const words[] = {
-        [GAP_ROWS] = NULL, [GAP_LONG_ROWS] = "long values", [GAP_HISTORY] = "older versions"};
+    const char *const words[] = {[GAP_ROWS] = NULL,
+                                 [GAP_LONG_ROWS] = "long values",
+                                 [GAP_HISTORY] = s->has_dead_intents ? NULL : "older versions",
+                                 [GAP_OUTCOMES] =
+                                     "WRONG if a large transaction was rolled back or open: some"};
     const struct salvaged_store *found = &x->found[home];
     for (const struct salvage_gap *g = found->gaps.v; g < found->gaps.v + found->gaps.n; g++) {
         struct lost_keys keys = {.start = slice_cmp(g->start, s->start) > 0 ? g->start : s->start,
@@ -273,8 +284,7 @@ static void report_commits(struct salvage *x, const struct salvaged_shard *s)
     if (s->newest_commit != 0 && gmtime_r(&seconds, &utc) != NULL) {
         (void)strftime(moment, sizeof(moment), "%Y-%m-%d %H:%M:%S+00", &utc);
     }
-    buf_printf(&x->report, "  shard %" PRIu64 ": commits after %s%s\n", s->shard_id, moment,
-               s->has_lost_records ? ", and rows of large or unfinished transactions" : "");
+    buf_printf(&x->report, "  shard %" PRIu64 ": commits after %s\n", s->shard_id, moment);
 }
 
 /* Returns how many stores have the shard. */
@@ -384,6 +394,11 @@ static struct status *verify(struct salvage *x, unsigned index)
 static struct status *repair_copy(struct fiber *f, struct salvage *x)
 {
     struct node *n = x->node;
+    if (!identity_exists(x->dir)) {
+        return status_hint(
+            status_new(INVALID, "\"%s\" has no file \"identity\"", n->config->data_dir),
+            "Check storage.data_dir. If the file is lost, put back a copy, however old.");
+    }
     TRY(identity_load(x->dir, 0, &n->identity));
     if (!n->identity.is_member) {
         return status_new(INVALID, "data directory \"%s\" belongs to no cluster",
@@ -410,7 +425,8 @@ static struct status *repair_copy(struct fiber *f, struct salvage *x)
             TRY(verify(x, i));
         }
     }
-    if (n->identity.peer_count > 0) {
+    x->had_peers = n->identity.peer_count > 0;
+    if (x->had_peers) {
         buf_printf(&x->report, "  all that only the other nodes had\n");
     }
     n->identity.peer_count = 0;
@@ -430,11 +446,22 @@ static void print_report(const struct salvage *x, const char *into)
             printf(" %s%s", loss->record->tables[i], i + 1 < loss->record->n_tables ? "," : "\n");
         }
     }
-    printf("To use it, put it in the place of the data directory, and start the server. It is a "
-           "cluster of one "
-           "node.\nThen run REINDEX TABLE for each of those tables, \"sherd check --all\", and "
-           "\"sherd "
-           "rescue --acknowledge\".\n");
+    if (access(arena_printf(x->arena, "%s/" SET_ASIDE_FOLDER, x->node->config->data_dir), F_OK) ==
+        0) {
+        printf(
+            "The stores from before a rejoin may have more. To salvage those, set storage.data_dir "
+            "to a folder in \"%s/" SET_ASIDE_FOLDER "\".\n",
+            x->node->config->data_dir);
+    }
+    if (x->may_lack_changes || x->had_peers) {
+        printf("Roles, passwords and privileges may have reverted with the metadata, so review "
+               "them.%s\n",
+               x->had_peers ? " The other nodes must not start again with their data." : "");
+    }
+    printf(
+        "To use it, put it in the place of the data directory, and start the server. It is a "
+        "cluster of one node, and its replication slots are invalid.\nThen run REINDEX TABLE for "
+        "each affected table, \"sherd check --all\", and \"sherd rescue --acknowledge\".\n");
 }
 
 static struct status *make_copy(struct fiber *f, struct salvage *x, const char *into)
@@ -462,9 +489,6 @@ struct status *node_salvage(struct fiber *f, struct node *n, const char *into)
                         .arena = a,
                         .dir = arena_printf(a, "%s.partial", into),
                         .wall_ms = (uint64_t)loop_wall_ms(n->loop)};
-    if (!identity_exists(n->config->data_dir)) {
-        return status_new(INVALID, "\"%s\" is no data directory", n->config->data_dir);
-    }
     if (access(into, F_OK) == 0) {
         return status_hint(status_new(INVALID, "\"%s\" exists", into), "Name a folder to create.");
     }
@@ -480,6 +504,7 @@ struct status *node_salvage(struct fiber *f, struct node *n, const char *into)
         LOGW("server", "\"%s\" was salvaged into \"%s\"", n->config->data_dir, into);
         print_report(&x, into);
     } else {
+        st = status_wrap(st, "salvaging \"%s\" in a copy", n->config->data_dir);
         status_free(node_stores_remove_directory(x.dir)); /* The next try names it if it stays. */
     }
     buf_deinit(&x.report);

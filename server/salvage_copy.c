@@ -4,11 +4,14 @@
 #include "base/scoped.h"
 #include "base/store/mirror.h"
 #include "node_stores.h"
+#include "set_aside.h"
 
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <libgen.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -123,5 +126,24 @@ static struct status *copy_folder(const char *from, const char *to, int depth)
 
 struct status *salvage_copy(const char *from, const char *to)
 {
-    return copy_folder(from, to, 0);
+    SCOPED_ARENA(a);
+    TRY(copy_folder(from, to, 0));
+    char real[PATH_MAX] = "";
+    if (realpath(from, real) == NULL) {
+        return file_error("read", from);
+    }
+    char *parent = dirname(real);
+    if (strcmp(basename(arena_strdup(a, parent)), SET_ASIDE_FOLDER) != 0) {
+        return NULL;
+    }
+    static const char *const shared[] = {"identity",
+                                         "keys"}; /* These stay in the data directory. */
+    for (size_t i = 0; i < sizeof(shared) / sizeof(*shared); i++) {
+        const char *path = arena_printf(a, "%s/../%s", parent, shared[i]);
+        struct stat info = {0};
+        if (stat(path, &info) == 0) {
+            TRY(copy_file(path, arena_printf(a, "%s/%s", to, shared[i]), (uint64_t)info.st_size));
+        }
+    }
+    return node_stores_sync_directory(to);
 }

@@ -66,6 +66,8 @@ struct scrubber {
     atomic_bool is_stopping;
     uint64_t interval_ms; /* 0: no passes in the background */
     char *path;
+    char *_Atomic new_problem; /* from the worker; empty if all files have been read since */
+    char *problem;             /* of scrub_problem() */
     /* The rest belongs to the worker. */
     struct pass background;
     uint64_t due_ms, completed_ms;   /* wall clock times; a pass is under way while it is due */
@@ -97,6 +99,25 @@ static void warn(const char *what, struct status *st)
         LOGW("server", "%s: %s", what, st->message);
     }
     status_free(st);
+}
+
+/* On the worker. A file that cannot be read is no good copy, although it may not be damaged. */
+static void note_problem(struct scrubber *s, const struct status *st)
+{
+    if (!status_is(st, STATUS_CANCELLED)) {
+        mem_free(atomic_exchange(&s->new_problem, mem_strdup(st != NULL ? st->message : "")));
+    }
+}
+
+const char *scrub_problem(const struct node *n)
+{
+    struct scrubber *s = n->scrubber;
+    char *news = s != NULL ? atomic_exchange(&s->new_problem, NULL) : NULL;
+    if (news != NULL) {
+        mem_free(s->problem);
+        s->problem = news;
+    }
+    return s != NULL && s->problem != NULL && s->problem[0] != '\0' ? s->problem : NULL;
 }
 
 /* ---- the file of the schedule; on the worker ---- */
@@ -196,6 +217,7 @@ static void inspect_run(void *arg)
     struct step *x = arg;
     x->st = node_scrub_small_files(x->scrubber->node);
     keep_first(&x->st, stores_visit(inspect_store, x));
+    note_problem(x->scrubber, x->st);
 }
 
 /* Reads in the first store that has tables left. */
@@ -224,6 +246,9 @@ static void read_run(void *arg)
     p->is_over = true;
     p->step_bytes = p->stored_bytes = 0;
     keep_first(&p->error, stores_visit(read_store, x));
+    if (p->error != NULL) {
+        note_problem(x->scrubber, p->error);
+    }
     if (p->is_over && p->error == NULL) {
         set_completed(x->scrubber, wall_ms());
         save(x->scrubber);
@@ -476,6 +501,8 @@ void scrub_stop(struct fiber *f, struct node *n)
     fiber_unmask(f);
     worker_destroy(s->worker);
     status_free(s->background.error);
+    mem_free(s->new_problem);
+    mem_free(s->problem);
     mem_free(s->path);
     mem_free(s);
 }

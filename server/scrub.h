@@ -19,6 +19,9 @@ void scrub_start(struct node *n);
 /* Waits only for the step that is under way. It does nothing without a start. */
 void scrub_stop(struct fiber *f, struct node *n);
 
+/* Why the latest inspection or a pass since then could not read a file; or NULL. */
+const char *scrub_problem(const struct node *n);
+
 /* Has all nodes scrub side by side, and waits for them. */
 struct status *scrub_cluster(struct fiber *f, struct node *n, struct arena *a,
                              Sherd__V1__ScrubNodesReply **out) STATUS_MUST_CHECK;

@@ -1,8 +1,10 @@
 /* See set_aside.h. */
 #include "set_aside.h"
 
+#include "base/disk/damage.h"
 #include "base/disk/space.h"
 #include "base/log.h"
+#include "base/loop/system_clock.h"
 #include "base/mem.h"
 #include "base/scoped.h"
 #include "base/store/mirror.h"
@@ -10,7 +12,9 @@
 #include "node_stores.h"
 #include "scrub.h"
 
+#include <dirent.h>
 #include <errno.h>
+#include <fnmatch.h>
 #include <ftw.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -18,10 +22,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define FOLDER "set-aside" /* base/store/store_conversion.c knows it too. */
-#define NEW_LOG "raft.new"
+#define NEW_STORE "store.new"
 
-enum { LOOK_MS = 2000, AFTER_DAMAGE_MS = 600000, VOTERS_MIN = 3, OPEN_FOLDERS_MAX = 6 };
+enum { LOOK_MS = 2000, AFTER_DAMAGE_MS = 60000, VOTERS_MIN = 3, OPEN_FOLDERS_MAX = 6 };
+enum { BYTES_A_MS_OF_REST = 10000 }; /* A larger scrub is repeated less often. */
 
 static struct status *file_error(const char *what, const char *path)
 {
@@ -43,28 +47,94 @@ static struct status *move(const char *from, const char *to, const char *name)
 {
     SCOPED_ARENA(a);
     const char *path = arena_printf(a, "%s/%s", from, name);
+    struct stat info = {0};
+    if (lstat(path, &info) != 0 && errno == ENOENT) {
+        return NULL;
+    }
+    if (S_ISLNK(info.st_mode)) { /* Its successor would lie on another disk. */
+        return status_hint(
+            status_new(IO, "\"%s\" is a symbolic link, so it cannot be replaced", path),
+            "Mount its disk. If that is lost, remove the link.");
+    }
     if (rename(path, arena_printf(a, "%s/%s", to, name)) != 0) {
-        return errno == ENOENT ? NULL : file_error("set aside", path);
+        return file_error("set aside", path);
     }
     TRY(node_stores_sync_directory(to));
     return node_stores_sync_directory(from);
 }
 
-struct status *set_aside_stores(const char *data_dir, uint64_t wall_ms)
+static struct status *make_new_folder(const char *data_dir, struct arena *a, const char **out)
+{
+    const char *all = arena_printf(a, "%s/" SET_ASIDE_FOLDER, data_dir);
+    *out = arena_printf(a, "%s/%" PRIu64, all, clock_ns(CLOCK_REALTIME) / 1000000);
+    TRY(make_folder(data_dir, all));
+    TRY(make_folder(all, *out));
+    return make_folder(*out, arena_printf(a, "%s/" MIRROR_FOLDER, *out));
+}
+
+/* A start would rebuild a store from its mirror, so that goes first. */
+static struct status *move_store(const char *data_dir, const char *folder, const char *name)
 {
     SCOPED_ARENA(a);
-    const char *all = arena_printf(a, "%s/" FOLDER, data_dir);
-    const char *folder = arena_printf(a, "%s/%" PRIu64, all, wall_ms);
-    const char *mirrors = arena_printf(a, "%s/" MIRROR_FOLDER, data_dir);
-    const char *old_mirrors = arena_printf(a, "%s/" MIRROR_FOLDER, folder);
-    TRY(make_folder(data_dir, all));
-    TRY(make_folder(all, folder));
-    TRY(make_folder(folder, old_mirrors));
-    TRY(move(mirrors, old_mirrors, "raft"));
-    TRY(move(data_dir, folder, "raft"));
+    TRY(move(arena_printf(a, "%s/" MIRROR_FOLDER, data_dir),
+             arena_printf(a, "%s/" MIRROR_FOLDER, folder), name));
+    return move(data_dir, folder, name);
+}
+
+static struct status *put_in_place(const char *data_dir, const char *path, const char *name)
+{
+    SCOPED_ARENA(a);
+    TRY(node_stores_sync_directory(data_dir));
+    if (rename(path, arena_printf(a, "%s/%s", data_dir, name)) != 0) {
+        return file_error("rename", path);
+    }
+    return node_stores_sync_directory(data_dir);
+}
+
+/* The manifest lists a table from the lowest to the highest key, and that file is missing. */
+static struct status *make_hole(const char *path)
+{
+    SCOPED_ARENA(a);
+    struct store *store = NULL;
+    TRY(node_stores_remove_directory(path));
+    TRY(store_leveldb_open(path, &(struct store_options){.replayed = true}, &store));
+    struct store_batch *batch = store_batch_create(store);
+    store_batch_put(batch, slice_str("\x01"), slice_str(""));
+    store_batch_put(batch, slice_str("\xfe"), slice_str(""));
+    struct status *st = store_write(store, batch, false);
+    store_batch_destroy(batch);
+    st = st != NULL ? st : store_flush(store);
+    store_close(store);
+    TRY(st);
+    DIR *d = opendir(path);
+    int removed = 0;
+    for (const struct dirent *e = d != NULL ? readdir(d) : NULL; e != NULL; e = readdir(d)) {
+        removed += fnmatch("*.ldb", e->d_name, 0) == 0 && unlinkat(dirfd(d), e->d_name, 0) == 0;
+    }
+    if (d != NULL) {
+        (void)closedir(d);
+    }
+    return removed == 1 ? node_stores_sync_directory(path) : file_error("prepare", path);
+}
+
+struct status *set_aside_state(const char *data_dir, const char *name)
+{
+    SCOPED_ARENA(a);
+    const char *folder = NULL, *path = arena_printf(a, "%s/" NEW_STORE, data_dir);
+    TRY(make_hole(path));
+    TRY(make_new_folder(data_dir, a, &folder));
+    TRY(move_store(data_dir, folder, name));
+    return put_in_place(data_dir, path, name);
+}
+
+struct status *set_aside_stores(const char *data_dir)
+{
+    SCOPED_ARENA(a);
+    const char *folder = NULL;
+    TRY(make_new_folder(data_dir, a, &folder));
+    TRY(move_store(data_dir, folder, "raft"));
     for (unsigned i = 0; i < LOOPS_MAX; i++) {
-        TRY(move(mirrors, old_mirrors, node_stores_name(a, i)));
-        TRY(move(data_dir, folder, node_stores_name(a, i)));
+        TRY(move_store(data_dir, folder, node_stores_name(a, i)));
     }
     return NULL;
 }
@@ -73,7 +143,7 @@ struct status *set_aside_make_stores(const char *data_dir, const struct rejoin_f
                                      uint64_t wall_ms)
 {
     SCOPED_ARENA(a);
-    const char *path = arena_printf(a, "%s/" NEW_LOG, data_dir);
+    const char *path = arena_printf(a, "%s/" NEW_STORE, data_dir);
     struct store *store = NULL;
     TRY(store_leveldb_open(arena_printf(a, "%s/%s", data_dir, node_stores_name(a, 0)),
                            &(struct store_options){.replayed = true}, &store));
@@ -83,11 +153,7 @@ struct status *set_aside_make_stores(const char *data_dir, const struct rejoin_f
     struct status *st = rejoin_write_fence(store, fence, wall_ms);
     store_close(store);
     TRY(st);
-    TRY(node_stores_sync_directory(data_dir));
-    if (rename(path, arena_printf(a, "%s/raft", data_dir)) != 0) {
-        return file_error("rename", path);
-    }
-    return node_stores_sync_directory(data_dir);
+    return put_in_place(data_dir, path, "raft");
 }
 
 /* ---- deleting them ---- */
@@ -143,6 +209,18 @@ static bool is_time_to_scrub(const struct set_aside *x, const Sherd__V1__Cluster
            (h->shards_underreplicated == 0 || (h->nodes_dead == 0 && lacks_room(x)));
 }
 
+/* A state store that was replaced is damaged until its replicas have their snapshots. */
+static bool has_own_damage(void)
+{
+    SCOPED_ARENA(a);
+    struct damage *all = NULL;
+    bool has = false;
+    for (size_t i = damage_list(a, &all); i > 0; i--) {
+        has |= all[i - 1].repaired_ms == 0;
+    }
+    return has;
+}
+
 static bool is_clean(const Sherd__V1__ScrubNodesReply *r)
 {
     for (size_t i = 0; i < r->n_nodes; i++) {
@@ -161,14 +239,14 @@ static uint64_t look(struct fiber *f, const struct set_aside *x)
     if (status_consume(meta_status(f, x->node->meta, a, &cluster))) {
         return LOOK_MS;
     }
-    if (!is_time_to_scrub(x, cluster->health)) {
+    if (has_own_damage() || !is_time_to_scrub(x, cluster->health)) {
         return LOOK_MS + cluster->n_shards;
     }
     Sherd__V1__ScrubNodesReply *scrub = NULL;
     if (status_consume(scrub_cluster(f, x->node, a, &scrub)) || !is_clean(scrub)) {
         LOGI("server", "\"%s\" is kept, because a node has damaged files or could not be checked",
              x->path);
-        return AFTER_DAMAGE_MS;
+        return AFTER_DAMAGE_MS + x->bytes / BYTES_A_MS_OF_REST;
     }
     return 0;
 }
@@ -195,7 +273,7 @@ static void await_deletion(struct fiber *f, void *arg)
 
 void set_aside_start(struct node *n)
 {
-    char *path = mem_printf("%s/" FOLDER, n->config->data_dir);
+    char *path = mem_printf("%s/" SET_ASIDE_FOLDER, n->config->data_dir);
     if (access(path, F_OK) != 0) {
         mem_free(path);
         return;
@@ -205,6 +283,11 @@ void set_aside_start(struct node *n)
     x->path = path;
     gate_init(&x->ended);
     x->fiber = fiber_spawn(n->loop, FIBER_STACK_SMALL, await_deletion, x);
+}
+
+const char *set_aside_path(const struct node *n)
+{
+    return n->set_aside != NULL && n->set_aside->fiber != NULL ? n->set_aside->path : NULL;
 }
 
 void set_aside_stop(struct fiber *f, struct node *n)

@@ -1,5 +1,5 @@
 /*
- * The stores that a rejoin has replaced, in `set-aside/<time>/` of the data directory. They may have the
+ * The stores that a node has given up and replaced, in `set-aside/<time>/` of the data directory. They may have the
  * last copy of a key, so they are deleted only when a scrub of all nodes has found no damage. The scrub
  * runs when every group has all its replicas again, or earlier if the disk has no room for those.
  */
@@ -9,14 +9,22 @@
 #include "node.h"
 #include "replication/rejoin.h"
 
+#define SET_ASIDE_FOLDER "set-aside" /* base/store/store_conversion.c knows it too. */
+
+/* Replaces one state store that cannot be opened by one in which all keys are a hole. Its replicas then
+ * keep their votes and logs, and ask for snapshots (replication/damage.h). */
+struct status *set_aside_state(const char *data_dir, const char *name) STATUS_MUST_CHECK;
+
 /* Moves all stores and their mirrors. The log store goes first, so no start can use what is left. */
-struct status *set_aside_stores(const char *data_dir, uint64_t wall_ms) STATUS_MUST_CHECK;
+struct status *set_aside_stores(const char *data_dir) STATUS_MUST_CHECK;
 /* Makes empty stores after that. The log store appears last, and only with its fence. */
 struct status *set_aside_make_stores(const char *data_dir, const struct rejoin_fence *fence,
                                      uint64_t wall_ms) STATUS_MUST_CHECK;
 
 /* When the node is up. Starts the wait for the deletion, if there are such stores. */
 void set_aside_start(struct node *n);
+/* The folder, as long as it is kept; or NULL. */
+const char *set_aside_path(const struct node *n);
 /* Does nothing without a start. */
 void set_aside_stop(struct fiber *f, struct node *n);
 

@@ -118,7 +118,7 @@ void damage_repaired(const char *path)
     }
     pthread_mutex_unlock(&incidents.mutex);
     if (open != NULL) {
-        LOGW("store", "the damage in \"%s\" is repaired, and nothing was lost", path);
+        LOGW("store", "the damage in \"%s\" is repaired, or its keys have been deleted", path);
         metric_add(repaired_files(), 1);
     }
 }

@@ -82,8 +82,8 @@ static void add_entries(struct slice entries, uint64_t operator_id)
 static struct status *damaged(const char *path)
 {
     return status_hint(status_new(CORRUPT, "\"%s\" is damaged", path),
-                       "Restore the file from a copy, or give the node a new directory and a new "
-                       "node id.");
+                       "Restore the file from a copy, or move the directory aside and start the "
+                       "server once with --rejoin.");
 }
 
 static struct status *no_such_key(uint64_t id, const struct secret_keys *keys)

@@ -140,7 +140,7 @@ static struct status *check_key(void *data_dir, const char *dir, const char *nam
                                   "\"%s\" is encrypted, and its data key is not in \"%s/keys\"",
                                   path, (const char *)data_dir),
                        "That file is missing, or is not the newest one of this directory. Restore "
-                       "it, or give the node a new directory and a new node id.");
+                       "it, or move the directory aside and start the server once with --rejoin.");
 }
 
 struct status *encryption_open(const char *data_dir, const char *key_file)

@@ -104,8 +104,7 @@ char *rescue_table_name(const struct omap *map, const Sherd__V1__TableDesc *t, s
                         schema != NULL ? schema->name : "?", t->name);
 }
 
-/* Whether the table belongs to a branch, and reads a layer that has keys in the shard. */
-static bool has_layer_of(const struct rescue_tables *tables, const Sherd__V1__ShardDesc *d,
+bool rescue_has_layer_of(const struct rescue_tables *tables, const Sherd__V1__ShardDesc *d,
                          const Sherd__V1__TableDesc *t)
 {
     for (size_t i = 0; i < tables->branch_count; i++) {
@@ -135,7 +134,7 @@ Sherd__V1__RescuedShard *rescue_loss(const struct rescue_tables *tables,
     for (size_t i = 0; i < tables->count && x->n_tables <= TABLES_MAX; i++) {
         const Sherd__V1__TableDesc *t = tables->all[i];
         if (t->n_indexes > 0 && (has_keys_of(d, t->id) || has_keys_of(d, t->colocate_with) ||
-                                 has_layer_of(tables, d, t))) {
+                                 rescue_has_layer_of(tables, d, t))) {
             x->tables[x->n_tables] =
                 x->n_tables < TABLES_MAX ? rescue_table_name(tables->map, t, a) : arena_strdup(a, "...");
             x->n_tables++;

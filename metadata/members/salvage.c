@@ -15,6 +15,8 @@ static struct status *read_catalog(struct meta_fsm *fsm, struct arena *a,
         return status_new(NOT_FOUND, "this node has no replica of the metadata group");
     }
     struct rescue_tables tables = rescue_tables_read(&fsm->map, a);
+    out->branches = tables.branches;
+    out->branch_count = tables.branch_count;
     out->tables = tables.all;
     out->table_count = tables.count;
     out->table_names = ARENA_ARRAY(a, char *, tables.count + 1);
@@ -34,6 +36,27 @@ struct status *salvage_read_catalog(struct store *state, struct arena *a,
     return st;
 }
 
+static const Sherd__V1__ShardDesc *as_shard(struct arena *a, uint64_t shard_id, struct slice start,
+                                            struct slice end)
+{
+    Sherd__V1__ShardDesc *d = ARENA_NEW(a, Sherd__V1__ShardDesc);
+    sherd__v1__shard_desc__init(d);
+    d->shard_id = shard_id;
+    d->range = ARENA_NEW(a, Sherd__V1__KeyRange);
+    sherd__v1__key_range__init(d->range);
+    d->range->start = pb_bytes(start);
+    d->range->end = pb_bytes(end);
+    return d;
+}
+
+bool salvage_is_shared(const struct salvaged_catalog *c, const Sherd__V1__TableDesc *t,
+                       struct slice start, struct slice end)
+{
+    SCOPED_ARENA(a);
+    struct rescue_tables tables = {.branches = c->branches, .branch_count = c->branch_count};
+    return rescue_has_layer_of(&tables, as_shard(a, 0, start, end), t);
+}
+
 struct amendment {
     uint64_t node_id, wall_ms;
     bool may_lack_changes;
@@ -46,13 +69,8 @@ static void put_losses(struct meta_batch *b, const struct amendment *x)
 {
     struct rescue_tables tables = rescue_tables_read(&b->work, x->arena);
     for (struct salvage_loss *loss = x->losses; loss < x->losses + x->count; loss++) {
-        Sherd__V1__KeyRange range = SHERD__V1__KEY_RANGE__INIT;
-        Sherd__V1__ShardDesc part = SHERD__V1__SHARD_DESC__INIT;
-        range.start = pb_bytes(loss->start);
-        range.end = pb_bytes(loss->end);
-        part.shard_id = loss->shard_id;
-        part.range = &range;
-        loss->record = rescue_loss(&tables, &part, x->arena);
+        loss->record = rescue_loss(
+            &tables, as_shard(x->arena, loss->shard_id, loss->start, loss->end), x->arena);
         loss->record->node_id = x->node_id;
         loss->record->last_commit = loss->last_commit;
         loss->record->rescued_at_ms = x->wall_ms;

@@ -3,6 +3,8 @@
 
 #include "base/disk/damage.h"
 #include "metadata/rejoin.h"
+#include "scrub.h"
+#include "set_aside.h"
 
 #include <inttypes.h>
 
@@ -28,6 +30,18 @@ void damaged_files_judge(const struct node *n, struct diagnosis *l)
         diagnosis_add(l, CONDITION_FILE_DAMAGED, "further damaged files on node %" PRIu64 ": %u",
                       id, damaged - FILES_NAMED)
             ->count = damaged - FILES_NAMED;
+    }
+    const char *problem = scrub_problem(n);
+    if (problem != NULL) {
+        diagnosis_add(l, CONDITION_FILE_DAMAGED, "node %" PRIu64 " cannot read all its files: %s",
+                      id, problem);
+    }
+    if (set_aside_path(n) != NULL) {
+        diagnosis_add(
+            l, CONDITION_FILE_DAMAGED,
+            "node %" PRIu64 " keeps its former stores in \"%s\" until its replicas are "
+            "complete; if rows stay damaged on all nodes, they can be salvaged from there",
+            id, set_aside_path(n));
     }
     if (latest != NULL) {
         diagnosis_add(l, CONDITION_FILE_REPAIRED,

@@ -4,9 +4,11 @@
 
 #include "metadata/client.h"
 #include "replication/group.h"
+#include "sherd/v1/branch.pb-c.h"
 
 struct salvaged_catalog {
-    size_t table_count, shard_count;
+    size_t table_count, shard_count, branch_count;
+    Sherd__V1__BranchDesc **branches;
     Sherd__V1__TableDesc **tables;
     char **table_names; /* database.schema.table */
     Sherd__V1__ShardDesc **shards;
@@ -15,6 +17,10 @@ struct salvaged_catalog {
 /* NOT_FOUND if the store has no metadata, and a hole's error if a part of it is lost. */
 struct status *salvage_read_catalog(struct store *state, struct arena *a,
                                     struct salvaged_catalog *out) STATUS_MUST_CHECK;
+
+/* Whether the table is a branch's, and reads rows of its parent that lie in that range. */
+bool salvage_is_shared(const struct salvaged_catalog *c, const Sherd__V1__TableDesc *t,
+                       struct slice start, struct slice end);
 
 struct salvage_loss {
     uint64_t shard_id;

@@ -747,7 +747,7 @@ def rot_cases(rot):
                 shutil.rmtree(os.path.join(rot().data, store))
                 shutil.rmtree(os.path.join(rot().data, "mirror", store))
                 note = rot().outcome()
-                expect(note == "refused", f"a server without its {store} store starts")
+                expect(note == ("refused" if store == "raft" else "sound"), f"without its {store} store it is {note}")
                 return note
             finally:
                 rot().reset()

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""docs/operating/faults.md: a node that has lost its Raft log or a state store rejoins under its old id."""
+"""docs/operating/faults.md: a node that has lost its Raft log rejoins under its old id, and one that has lost a state store refills it."""
 import contextlib
 import glob
 import os
@@ -68,7 +68,7 @@ def a_lost_log_is_replaced_while_clients_write(n):
 
 def a_second_loss_within_a_day_needs_a_person(n):
     n.kill(3)
-    remove(n[3], "state", "mirror/state")
+    remove(n[3], "raft", "mirror/raft")
     before = contents(n[3].data)
     n[3].refuses("there is no store", "already lost data within the last day", "--rejoin", seconds=PATIENCE_S)
     expect(contents(n[3].data) == before, "the refusal has changed the stores")
@@ -128,6 +128,17 @@ def a_running_node_rejoins_if_a_table_of_its_log_is_lost(n):
     await_healed(n, 1)
 
 
+def lost_state_stores_need_no_rejoin(n):
+    """So two nodes can lose them at once."""
+    n.kill(2, 3)
+    remove(n[2], "state", "mirror/state")
+    for path in pathlib.Path(n[3].data).glob("**/state*/MANIFEST*"):
+        path.unlink()
+    n.start(2, 3)
+    expect("rejoins" not in n[2].text() + n[3].text(), "a node has given up its votes")
+    await_healed(n, 2)
+
+
 def a_copy_elsewhere_cannot_rejoin(n):
     copy = n.add(4, {"node.id": 1, "cluster.initial": None, "cluster.join": f"127.0.0.1:{n[2].ports['grpc']}"})
     with told_to_rejoin(copy):
@@ -149,7 +160,7 @@ def main():
             a_lost_log_is_replaced_while_clients_write, a_second_loss_within_a_day_needs_a_person,
             without_a_majority_it_waits_and_intact_files_end_that, a_stale_directory_is_replaced_and_kept_meanwhile,
             an_empty_directory_rejoins_only_on_request, a_running_node_rejoins_if_a_table_of_its_log_is_lost,
-            a_copy_elsewhere_cannot_rejoin)])
+            lost_state_stores_need_no_rejoin, a_copy_elsewhere_cannot_rejoin)])
 
 
 if __name__ == "__main__":

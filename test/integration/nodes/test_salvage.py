@@ -6,8 +6,11 @@ import pathlib
 import re
 import secrets
 import shutil
+import signal
 import subprocess
 import sys
+
+import psycopg2.errors
 
 from cluster import query
 from nodes.test_damage import admin, hashes
@@ -22,9 +25,10 @@ INTACT = f"SELECT id FROM t WHERE v = {VALUE} AND k = -id ORDER BY id"
 
 
 @contextlib.contextmanager
-def stopped(nodes=1, is_encrypted=False):
+def stopped(nodes=1, is_encrypted=False, prepare=lambda n: None):
     """The table t is in two shards, and in table files."""
     with Servers(nodes, {"node.loops": 2, "storage.reserve_mb": 30}, start=False) as n:
+        n[1].values["backup.directories"] = f"[{n[1].dir}]"
         if is_encrypted:
             key = n[1].values["storage.key_file"] = pathlib.Path(n[1].dir, "key")
             key.touch(0o600)
@@ -36,14 +40,15 @@ def stopped(nodes=1, is_encrypted=False):
             code, said = n.sherd("shard split 2 --at", "table t (4000)")
             expect(code == 0, said)
             query(db, f"INSERT INTO t SELECT id, -id, {VALUE} FROM generate_series(1, {ROWS}) id")
+        held = prepare(n)
         admin(n[1], "Flush")
         for server in n.values():
-            server.stop()
+            server.stop(signal.SIGKILL if held else signal.SIGTERM)
         yield n
 
 
 def flip_bit_at(server, text):
-    for path in sorted(pathlib.Path(server.data).glob("state*/*.ldb")):
+    for path in sorted(pathlib.Path(server.data).glob("state*/*.ldb"), reverse=True):
         data = bytearray(path.read_bytes())
         if text in data:
             data[data.index(text)] ^= 1
@@ -63,11 +68,15 @@ def run_salvage(server, code=0):
     return r.stdout + r.stderr
 
 
-def follow_the_advice(n):
-    """Returns the ids of the rows that are left."""
+def start_salvaged(n):
     shutil.rmtree(n[1].data)
     os.rename(f"{n[1].dir}/saved", n[1].data)
     n.start(1)
+
+
+def follow_the_advice(n):
+    """Returns the ids of the rows that are left."""
+    start_salvaged(n)
     await_that(lambda: "sherd.public.t" in n.sherd("status")[1], "the status names the table", PATIENCE_S, interval=0.3)
     expect(n.sherd("status --check")[0] != 0, "the status is green")
     with contextlib.closing(n.connect()) as db:
@@ -124,8 +133,52 @@ def a_lost_log_loses_no_row_that_was_applied():
 def a_shard_that_has_lost_its_own_records_keeps_its_rows():
     with stopped() as n:
         flip_bit_at(n[1], b"g" + (2).to_bytes(8, "big"))
-        expect_text(run_salvage(n[1]), "shard 2: commits after", "large or unfinished")
+        expect_text(run_salvage(n[1]), "shard 2: commits after")
         expect(len(follow_the_advice(n)) > ROWS - 300, "rows are lost")
+
+
+def rows_of_a_transaction_whose_record_is_lost_are_named():
+    def leave_open(n):
+        db = n.connect()
+        query(db, "BEGIN; UPDATE t SET v = repeat(v, 20) WHERE id BETWEEN 1001 AND 3000; SELECT count(*) FROM t")
+        return db
+    with stopped(prepare=leave_open) as n:
+        flip_bit_at(n[1], b"X" + (2).to_bytes(8, "big"))
+        named = re.findall(r"t: WRONG if.* the rows(?: after \((\d+)\))?(?: before \((\d+)\))?$", run_salvage(n[1]), re.M)
+        expect(any(int(after or 0) <= 1000 and int(before or ROWS) > 2000 for after, before in named), f"it names {named}")
+
+
+def a_read_of_the_past_fails_if_older_versions_are_lost():
+    moments = []
+
+    def change_twice(n):
+        with contextlib.closing(n.connect()) as db:
+            query(db, "UPDATE t SET v = 'between-' || v WHERE id < 1000")
+            moments.append(query(db, "SELECT sherd_snapshot()")[0][0])
+            query(db, f"UPDATE t SET v = {VALUE} WHERE id < 1000")
+    with stopped(prepare=change_twice) as n:
+        flip_bit_at(n[1], b"between-row-500-")
+        expect_text(run_salvage(n[1]), "t: older versions of the rows")
+        start_salvaged(n)
+        with contextlib.closing(n.connect()) as db, contextlib.suppress(psycopg2.errors.SnapshotTooOld):
+            expect(len(query(db, INTACT)) == ROWS, "rows are lost")
+            expect(False, query(db, f"SET sherd.as_of = '{moments[0]}'") or query(db, "SELECT count(*) FROM t"))
+
+
+def backups_go_on_after_a_damaged_table_is_replaced():
+    """This is the remedy without a salvage."""
+    def back_up(n):
+        with contextlib.closing(n.connect()) as db:
+            query(db, f"CREATE ARCHIVE a TO 'file://{n[1].dir}/backups'")
+    with stopped(prepare=back_up) as n:
+        flip_bit_at(n[1], b"row-2000-")
+        n.start(1)
+        with contextlib.closing(n.connect()) as db:
+            for statement in "RESTORE TABLE t AS restored FROM a", "DROP TABLE t":
+                query(db, statement)
+            with contextlib.suppress(psycopg2.errors.SnapshotTooOld):
+                query(db, "BACKUP a FULL")
+            query(db, "BACKUP a FULL")
 
 
 def one_node_of_three_becomes_a_cluster():
@@ -150,4 +203,6 @@ def refusals_say_what_to_do():
 if __name__ == "__main__":
     sys.exit(run_cases([(case.__name__.replace("_", " "), case) for case in (
         at_most_the_named_rows_are_lost, without_the_log_exactly_those_are, a_lost_log_loses_no_row_that_was_applied,
-        a_shard_that_has_lost_its_own_records_keeps_its_rows, one_node_of_three_becomes_a_cluster, refusals_say_what_to_do)]))
+        a_shard_that_has_lost_its_own_records_keeps_its_rows, rows_of_a_transaction_whose_record_is_lost_are_named,
+        a_read_of_the_past_fails_if_older_versions_are_lost, backups_go_on_after_a_damaged_table_is_replaced,
+        one_node_of_three_becomes_a_cluster, refusals_say_what_to_do)]))

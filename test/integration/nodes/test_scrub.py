@@ -73,6 +73,21 @@ def a_failing_disk_does_not_lead(stack):
     await_that(lambda: c.sherd("status --check")[0] == 0, "the status passes", interval=0.2)
 
 
+def files_that_cannot_be_read_fail_the_status(stack):
+    """A link to itself fails for root too, and is no damage."""
+    c = stack.enter_context(Servers(1, {"storage.replica_check_interval": "0s"}))
+    load(c.connect(), 300)
+    admin(c[1], "Flush")
+    path = max(pathlib.Path(c[1].data).glob("state*/*.ldb"), key=lambda path: path.stat().st_size)
+    kept = path.rename(pathlib.Path(c[1].dir, "kept"))
+    path.symlink_to(path)
+    expect(c.sherd("check --replicas")[0] != 0, "the check has passed")
+    await_that(lambda: "cannot read all its files" in c.sherd("status --check")[1], "the status fails", interval=0.2)
+    kept.rename(path)
+    c.says("check --replicas", 0)
+    await_that(lambda: "cannot read all its files" not in c.sherd("status --check")[1], "the status forgets it", interval=0.2)
+
+
 def local_damage(stack):
     c = stack.enter_context(Cluster())
 
@@ -106,4 +121,5 @@ def local_damage_of_the_only_copy(stack):
 
 
 if __name__ == "__main__":
-    sys.exit(run((restarts_do_not_begin_anew, a_failing_disk_does_not_lead, local_damage, local_damage_of_the_only_copy)))
+    sys.exit(run((restarts_do_not_begin_anew, a_failing_disk_does_not_lead, files_that_cannot_be_read_fail_the_status, local_damage,
+                  local_damage_of_the_only_copy)))
