@@ -224,8 +224,8 @@ static std::pair<std::string, std::string> range_of(const FileMetaData &file,
     Slice last =
         index != nullptr && block + 1 < index->count ? border(block) : file.largest.user_key();
     Slice rest = index != nullptr ? theirs(ldb_block_value(index, block)) : Slice();
-    uint64_t skipped = 0;
-    bool ends_space = GetVarint64(&rest, &skipped) && GetVarint64(&rest, &skipped) &&
+    uint64_t offset = 0, size = 0;
+    bool ends_space = GetVarint64(&rest, &offset) && GetVarint64(&rest, &size) &&
                       rest.size() == sizeof(uint32_t) + 1;
     return {first.ToString(), ends_space
                                   ? std::string(1, static_cast<char>(rest[sizeof(uint32_t)] + 1))

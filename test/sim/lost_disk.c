@@ -47,7 +47,7 @@ static void ask_fiber(struct fiber *f, struct cluster_node *peer, void *arg)
     SCOPED_ARENA(a);
     const Sherd__V1__NodeDesc *d = NULL;
     if (!meta_get_node(peer->meta, a, n->id, &d) || d == NULL) {
-        cluster_fail(n->cluster, "node %d has no descriptor", (int)n->id);
+        return; /* This peer has not heard of it yet. */
     }
     struct rejoin_request q = {.node_id = n->id,
                                .incarnation = d->incarnation,
@@ -67,9 +67,12 @@ static void ask_fiber(struct fiber *f, struct cluster_node *peer, void *arg)
         cluster_stuck(n->cluster, "node %d cannot rejoin: %s", (int)n->id, st->message);
     }
     if (!status_consume(st) && waits_for == NULL) {
-        fence_arena = a;
-        a = arena_create(0);
+        size_t bytes = found.count * sizeof(uint64_t);
+        fence_arena = arena_create(0);
         fence = found;
+        fence.group_ids = memcpy(arena_alloc(fence_arena, bytes), found.group_ids, bytes);
+        fence.last_replica_ids =
+            memcpy(arena_alloc(fence_arena, bytes), found.last_replica_ids, bytes);
         sim_at(n->cluster->sim, now() + ms_to_ns(rng_below(&rng, 300)), begin_anew, n);
     }
 }

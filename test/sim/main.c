@@ -176,6 +176,7 @@ int main(int argc, char **argv)
         default:
             fprintf(stderr, "usage: sherd_sim --seed N [--seeds COUNT] [--nodes N] [--bug NAME] "
                             "[--isolation rc|rr] [--workload NAME] [--expect-failure] "
+                            "[--damage] [--lost-disk] "
                             "[--calm] [--pieces BYTES] [--equal-settings] [--standby] "
                             "[--partial] [--fault NAME] [--cluster-version N] [--trace]\n");
             return 2;
