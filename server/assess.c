@@ -1,6 +1,7 @@
 /* See assess.h. */
 #include "assess.h"
 
+#include "api/conditions.h"
 #include "api/pb.h"
 #include "base/scoped.h"
 #include "base/turn.h"
@@ -372,6 +373,24 @@ struct change { /* One of the two is NULL. */
     const Sherd__V1__MetaUpgradeRequest *upgrade;
 };
 
+/* A removed node's directory gets deleted, and may have the only good copy of what another node lacks. */
+static struct obstacle damage_obstacle(const struct assessment *x, uint64_t removed)
+{
+    for (size_t i = 0; i < x->picture.node_count; i++) {
+        const Sherd__V1__NodeHealth *h = x->members[i]->health;
+        uint64_t id = x->picture.nodes[i].id;
+        if (id != removed && h != NULL &&
+            condition_total(h->findings, h->n_findings, CONDITION_FILE_DAMAGED) > 0) {
+            return (struct obstacle){.text = arena_printf(x->arena,
+                                                          "node %" PRIu64 " has damaged files, and "
+                                                          "this one may have the only good copy",
+                                                          id),
+                                     .will_pass = true};
+        }
+    }
+    return (struct obstacle){0};
+}
+
 static struct obstacle node_obstacle(struct fiber *f, const struct assessment *x,
                                      const Sherd__V1__MetaNodeRequest *q)
 {
@@ -385,6 +404,9 @@ static struct obstacle node_obstacle(struct fiber *f, const struct assessment *x
     if ((!x->picture.nodes[at].is_up && (is_removal || s->silent_ms >= SILENT_MS)) ||
         (is_removal && s->node->state == SHERD__V1__NODE_STATE__NODE_DRAINING)) {
         return found; /* The cluster does without it already, or the command only watches. */
+    }
+    if (is_removal) {
+        found = damage_obstacle(x, q->node_id);
     }
     excuse_for_stop(x);
     for (size_t i = 0; is_removal && i < x->picture.node_count; i++) {

@@ -50,6 +50,7 @@ struct node {
     struct { /* node_stores.c: what the identity has said, for any thread */
         _Atomic bool are_allowed, has_peers, may_rejoin;
     } repairs;
+    bool overrules_mirror[LOOPS_MAX]; /* node_stores.c: from the inspection until the store is opened */
     struct node_routers routers;
     struct router *router;
     struct pgwire *pgwire;

@@ -14,14 +14,18 @@
 #include "base/store_hot.h"
 #include "base/store_many.h"
 #include "node.h"
+#include "replication/damage.h"
 #include "replication/homes.h"
 #include "set_aside.h"
 #include "shard/column_cache.h"
+#include "shard/salvage.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <ftw.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -132,18 +136,44 @@ static void note_identity(struct node *n, const struct identity *id)
     n->repairs.may_rejoin = n->repairs.are_allowed && id->peer_count >= 2;
 }
 
-static struct status *inspect(const struct node *n, const char *name, struct store_options o)
+static uint64_t newest_manifest(const char *folder)
 {
-    SCOPED_ARENA(a);
-    node_stores_allow_repairs(n, a, name, &o);
-    return store_inspect(arena_printf(a, "%s/%s", n->config->data_dir, name), &o);
+    static const char prefix[] = "MANIFEST-";
+    uint64_t newest = 0;
+    DIR *d = opendir(folder);
+    for (const struct dirent *e = d != NULL ? readdir(d) : NULL; e != NULL; e = readdir(d)) {
+        if (strncmp(e->d_name, prefix, strlen(prefix)) == 0) {
+            newest = max_u64(newest, strtoull(e->d_name + strlen(prefix), NULL, 10));
+        }
+    }
+    if (d != NULL) {
+        (void)closedir(d);
+    }
+    return newest;
 }
 
-static struct status *inspect_state(const struct node *n, unsigned index, bool must_exist)
+struct status *node_stores_inspect_state(const char *path, const struct store_options *o,
+                                         bool *out_overrules_mirror)
+{
+    struct store_options alone = {.replayed = true, .must_exist = true};
+    struct status *st = store_inspect(path, o);
+    *out_overrules_mirror =
+        o->mirror != NULL &&
+        (status_is(st, STATUS_CORRUPT) || newest_manifest(o->mirror) > newest_manifest(path)) &&
+        !status_consume(store_inspect(path, &alone));
+    if (*out_overrules_mirror) {
+        status_free(st);
+        return NULL;
+    }
+    return st;
+}
+
+static struct status *inspect_state(struct node *n, unsigned index, bool must_exist)
 {
     SCOPED_ARENA(a);
-    return inspect(n, node_stores_name(a, index),
-                   (struct store_options){.replayed = true, .must_exist = must_exist});
+    struct store_options o = {.replayed = true, .must_exist = must_exist};
+    node_stores_allow_repairs(n, a, node_stores_name(a, index), &o);
+    return node_stores_inspect_state(store_path(n, a, index), &o, &n->overrules_mirror[index]);
 }
 
 /* Peers can fill a state store again, as long as the log store has its replicas' votes. */
@@ -156,7 +186,10 @@ struct status *node_stores_inspect(struct node *n)
 {
     bool is_member = n->identity.is_member;
     note_identity(n, &n->identity);
-    TRY(inspect(n, "raft", (struct store_options){.synced = true, .must_exist = is_member}));
+    SCOPED_ARENA(a);
+    struct store_options log = {.synced = true, .must_exist = is_member};
+    node_stores_allow_repairs(n, a, "raft", &log);
+    TRY(store_inspect(arena_printf(a, "%s/raft", n->config->data_dir), &log));
     for (unsigned i = 0; i < LOOPS_MAX; i++) {
         struct status *st =
             i == 0 || has_store(n, i) ? inspect_state(n, i, i == 0 && is_member) : NULL;
@@ -168,20 +201,50 @@ struct status *node_stores_inspect(struct node *n)
     return NULL;
 }
 
-struct status *node_stores_open_state(const struct node *n, unsigned index,
+/* The metadata group begins with a log entry, and a shard with its descriptor in the store. */
+static struct status *has_origin(struct store *state, uint64_t group_id, bool *out_has)
+{
+    *out_has = group_id == META_GROUP_ID || salvage_has_lost_range(state, group_id);
+    return *out_has ? NULL : salvage_has_shard(state, group_id, out_has);
+}
+
+static struct status *open_if_current(const struct node *n, unsigned index,
                                       const struct store_options *o, struct store **out)
 {
     SCOPED_ARENA(a);
     const char *path = store_path(n, a, index);
-    struct status *st = store_inspect(path, o);
-    if (may_replace(n, st)) {
-        LOGW("server", "%s. The store is set aside, and the other nodes fill a new one",
-             st->message);
-        status_free(st);
-        st = set_aside_state(n->config->data_dir, node_stores_name(a, index));
+    TRY(store_leveldb_open(path, o, out));
+    struct status *st =
+        o->must_exist ? group_check_state_age(n->log, *out, index, has_origin) : NULL;
+    if (st != NULL) {
+        store_close(*out);
+        *out = NULL;
     }
-    TRY(st);
-    return store_leveldb_open(path, o, out);
+    return status_wrap(st, "\"%s\"", path);
+}
+
+struct status *node_stores_open_state(struct node *n, unsigned index, const struct store_options *o,
+                                      struct store **out)
+{
+    SCOPED_ARENA(a);
+    if (n->overrules_mirror[index]) {
+        n->overrules_mirror[index] = false;
+        LOGW("server", "\"%s\" is complete, but does not match its mirror, which is made anew",
+             store_path(n, a, index));
+        TRY(remove_whole(arena_printf(a, "%s/" MIRROR_FOLDER, n->config->data_dir),
+                         node_stores_name(a, index)));
+    }
+    struct status *st = open_if_current(n, index, o, out);
+    if (!may_replace(n, st)) {
+        return st;
+    }
+    LOGW("server",
+         "%s. The store is set aside, and the other nodes fill a new one. If they have lost theirs "
+         "too, stop all and put intact stores back",
+         st->message);
+    status_free(st);
+    TRY(set_aside_state(n->config->data_dir, node_stores_name(a, index)));
+    return store_leveldb_open(store_path(n, a, index), o, out);
 }
 
 struct status *node_scrub_small_files(struct node *n)
@@ -204,7 +267,7 @@ struct status *node_stores_begin_mirrors(struct node *n, const struct identity *
 
 static struct status *open_store(void *ctx, unsigned index, bool must_exist, struct store **out)
 {
-    const struct node *n = ctx;
+    struct node *n = ctx;
     const struct config *c = n->config;
     SCOPED_ARENA(a);
     struct store_options o = {.name = "state",

@@ -27,9 +27,12 @@ struct status *node_stores_remove_directory(const char *path) STATUS_MUST_CHECK;
 
 /* The first step of a start. Inspects all stores (base/store/inspect.h), and changes no file. */
 struct status *node_stores_inspect(struct node *n) STATUS_MUST_CHECK;
-/* After the log store. Replaces a store that is lost by an empty one, if peers can fill that. */
-struct status *node_stores_open_state(const struct node *n, unsigned index,
-                                      const struct store_options *o,
+/* As store_inspect(). A store also passes if it is complete by itself, while its mirror is newer or does not
+ * fit it. An operator has then put it back. The caller removes the mirror, whose manifest would drop its tables. */
+struct status *node_stores_inspect_state(const char *path, const struct store_options *o,
+                                         bool *out_overrules_mirror) STATUS_MUST_CHECK;
+/* After the log store. Replaces a store that is lost or old by an empty one, if peers can fill that. */
+struct status *node_stores_open_state(struct node *n, unsigned index, const struct store_options *o,
                                       struct store **out) STATUS_MUST_CHECK;
 /* Completes the options of the store in that folder with the repairs that the cluster version allows. */
 void node_stores_allow_repairs(const struct node *n, struct arena *a, const char *name,

@@ -110,6 +110,11 @@ static struct status *open_state(struct salvage *x, unsigned index)
         (o.mirror == NULL || access(o.mirror, F_OK) != 0)) {
         return NULL;
     }
+    bool overrules_mirror = false; /* Opening the store repeats any error. */
+    status_free(node_stores_inspect_state(path_of(x, name), &o, &overrules_mirror));
+    if (overrules_mirror) {
+        TRY(node_stores_remove_directory(o.mirror));
+    }
     struct status *st = store_leveldb_open(path_of(x, name), &o, &x->states[index]);
     if (st == NULL) {
         return read_tables(x->states[index]);

@@ -24,7 +24,7 @@
 
 #define NEW_STORE "store.new"
 
-enum { LOOK_MS = 2000, AFTER_DAMAGE_MS = 60000, VOTERS_MIN = 3, OPEN_FOLDERS_MAX = 6 };
+enum { LOOK_MS = 2000, AFTER_DAMAGE_MS = 5000, VOTERS_MIN = 3, OPEN_FOLDERS_MAX = 6 };
 enum { BYTES_A_MS_OF_REST = 10000 }; /* A larger scrub is repeated less often. */
 
 static struct status *file_error(const char *what, const char *path)

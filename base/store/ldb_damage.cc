@@ -225,11 +225,12 @@ static std::pair<std::string, std::string> range_of(const FileMetaData &file,
         index != nullptr && block + 1 < index->count ? border(block) : file.largest.user_key();
     Slice rest = index != nullptr ? theirs(ldb_block_value(index, block)) : Slice();
     uint64_t offset = 0, size = 0;
-    bool ends_space = GetVarint64(&rest, &offset) && GetVarint64(&rest, &size) &&
-                      rest.size() == sizeof(uint32_t) + 1;
-    return {first.ToString(), ends_space
-                                  ? std::string(1, static_cast<char>(rest[sizeof(uint32_t)] + 1))
-                                  : last.ToString() + '\0'};
+    if (GetVarint64(&rest, &offset) && GetVarint64(&rest, &size) &&
+        rest.size() > sizeof(uint32_t)) {
+        rest.remove_prefix(sizeof(uint32_t)); /* The block's last key follows its checksum. */
+        last = rest;
+    }
+    return {first.ToString(), last.ToString() + '\0'};
 }
 
 /* A file that is not listed is new, or a staged one. One that is no longer live has been read in

@@ -175,8 +175,8 @@ static void index_block(struct ldb_table *t, struct slice next)
 {
     struct slice last = ldb_untagged(buf_slice(&t->last));
     size_t len = slice_shared(last, next) + 1;
-    if (is_other_space(last, next)) { /* If the block is lost, the spaces in between are not. */
-        buf_put_u8(&t->place, last.data[0]);
+    if (is_other_space(last, next)) { /* If the block is lost, the keys in between are not. */
+        buf_put_slice(&t->place, last);
     }
     if (len < last.len && len < next.len) {
         uint64_t tag = htole64(LDB_FIRST_TAG);

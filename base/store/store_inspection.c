@@ -38,7 +38,6 @@ enum {
     NEW_FILE,
     PREVIOUS_LOG = 9
 };
-enum { BATCH_HEAD = 12 }; /* first sequence number u64 LE | count of changes u32 LE */
 
 struct listed_table {
     uint64_t number, bytes;
@@ -341,16 +340,13 @@ static struct status *check_table(const struct store_inspection *x, struct liste
 static struct status *take_batch(void *ctx, struct slice record)
 {
     struct store_inspection *x = ctx;
-    if (record.len < BATCH_HEAD) {
+    if (record.len < STORE_BATCH_HEAD) {
         return damaged(x->log_path, "a record is cut off");
     }
-    uint64_t first = le64toh(ldb_word(record.data));
-    uint32_t count = 0;
-    memcpy(&count, record.data + sizeof(first), sizeof(count));
-    if (x->next_sequence != 0 ? first != x->next_sequence : first > x->last_sequence + 1) {
+    bool is_late = x->next_sequence == 0 && le64toh(ldb_word(record.data)) > x->last_sequence + 1;
+    if (is_late || !store_batch_follows(record, &x->next_sequence)) {
         return damaged(x->log_path, "records are missing in it or before it");
     }
-    x->next_sequence = first + le32toh(count);
     return NULL;
 }
 
@@ -395,8 +391,10 @@ static struct status *check_logs(struct store_inspection *x)
     for (struct inspected_log *log = x->live_logs; log != NULL; log = log->next) {
         x->log_path = log->paths[STORE_ORIGINAL];
         if (x->is_synced) {
-            log->reading = (struct store_log_reading){
-                .take = take_batch, .may_follow = may_be_later_batch, .ctx = x};
+            log->reading = (struct store_log_reading){.take = take_batch,
+                                                      .may_follow = may_be_later_batch,
+                                                      .ctx = x,
+                                                      .is_sequenced = true};
         }
         TRY(read_log(log, x->is_synced ? STORE_LOG_TORN : worst));
         /* A power failure may leave a new log's name in the mirror alone. */

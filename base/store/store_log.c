@@ -167,11 +167,30 @@ static struct status *read_copy(const struct store_copy *c, struct store_log_rea
     return NULL;
 }
 
-static enum store_log_end end_alone(const struct store_copy *c)
+bool store_batch_follows(struct slice record, uint64_t *io_next)
 {
-    struct store_log_reading r = {0};
-    status_free(read_copy(c, &r)); /* Only a callback can fail. */
-    return r.end;
+    uint64_t first = 0;
+    uint32_t count = 0;
+    if (record.len < STORE_BATCH_HEAD) {
+        return false;
+    }
+    memcpy(&first, record.data, sizeof(first));
+    memcpy(&count, record.data + sizeof(first), sizeof(count));
+    bool follows = *io_next == 0 || le64toh(first) == *io_next;
+    *io_next = le64toh(first) + le32toh(count);
+    return follows;
+}
+
+static struct status *take_in_order(void *next, struct slice record)
+{
+    return store_batch_follows(record, next) ? NULL : status_new(CORRUPT, "a batch is misplaced");
+}
+
+static enum store_log_end end_alone(const struct store_copy *c, bool is_sequenced)
+{
+    uint64_t next = 0;
+    struct store_log_reading r = {.take = is_sequenced ? take_in_order : NULL, .ctx = &next};
+    return status_consume(read_copy(c, &r)) ? STORE_LOG_DAMAGED : r.end;
 }
 
 /* ---- two copies ---- */
@@ -236,8 +255,8 @@ static struct status *read_both(struct store_copy *original, struct store_copy *
     bool agree = true;
     if (!original->exists || original->is_unreadable || mirror->is_unreadable ||
         !slice_has_prefix(buf_slice(&original->content), buf_slice(&mirror->content))) {
-        enum store_log_end mirror_end = end_alone(mirror);
-        int mirror_lead = (int)mirror_end - (int)end_alone(original);
+        enum store_log_end mirror_end = end_alone(mirror, r->is_sequenced);
+        int mirror_lead = (int)mirror_end - (int)end_alone(original, r->is_sequenced);
         r->is_damaged[STORE_MIRROR] = mirror_end == STORE_LOG_DAMAGED;
         if (keyring_newest() != 0) {
             drop_lost_header(mirror);

@@ -11,6 +11,10 @@
 
 #include "store_copy.h"
 
+enum { STORE_BATCH_HEAD = 12 }; /* first sequence number u64 LE | count of changes u32 LE */
+/* *io_next is the number that the batch must begin with, or 0 for any. It becomes that of the next batch. */
+bool store_batch_follows(struct slice record, uint64_t *io_next);
+
 enum store_log_end {
     STORE_LOG_DAMAGED, /* No power failure leaves such a record. */
     STORE_LOG_GAP,     /* Records follow a torn one, which is damage if each of them was synced. */
@@ -25,6 +29,7 @@ struct store_log_reading {
      * values of rows may imitate fragments. NULL accepts all. */
     bool (*may_follow)(void *ctx, struct slice data, size_t distance);
     void *ctx;
+    bool is_sequenced; /* Its records are batches without gaps, which shows a misplaced block. */
 
     enum store_log_end end;
     uint64_t valid_bytes; /* of the content, up to the end of the last valid record */

@@ -229,7 +229,8 @@ static struct status *check_beginning(const struct rejoin_request *q, const stru
         return status_hint(status_new(INVALID,
                                       "node %" PRIu64 " has already lost data within the last day",
                                       q->node_id),
-                           "Replace its disk, and then start the server once with --rejoin.");
+                           "Replace its disk, and then start the server once with --rejoin. Keep "
+                           "the old disk until \"sherd status --check\" passes.");
     }
     return NULL;
 }

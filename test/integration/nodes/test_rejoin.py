@@ -139,6 +139,46 @@ def lost_state_stores_need_no_rejoin(n):
     await_healed(n, 2)
 
 
+def state_stores_from_before_a_split_are_replaced(n):
+    """The log of the old shard would write over the newer rows of the new one."""
+    query(n.connect(), "CREATE TABLE halves (id int PRIMARY KEY, v int); INSERT INTO halves SELECT generate_series(1, 100), 0")
+    for node in 2, 3:
+        n.kill(node)
+        shutil.copytree(n[node].data, f"{n[node].dir}/unsplit", ignore=shutil.ignore_patterns("ballast"))
+        n.start(node)
+    (shard,), = query(n.connect(), "SELECT shard_id FROM sherd_table_shards WHERE tablename = 'halves'")
+    await_that(lambda: n.sherd(f"shard split {shard} --at", "table halves (50)")[0] == 0, "the shard splits", PATIENCE_S, interval=0.3)
+    query(n.connect(), "UPDATE halves SET v = 1")
+    n.await_equal()
+    n.kill(2, 3)
+    for node in 2, 3:
+        for name in STORES:
+            if "state" in name and os.path.exists(f"{n[node].dir}/unsplit/{name}"):
+                remove(n[node], name)
+                shutil.copytree(f"{n[node].dir}/unsplit/{name}", f"{n[node].data}/{name}")
+    n.start(2, 3)
+    expect(all(os.path.exists(f"{n[node].data}/set-aside") for node in (2, 3)), "an old store is used")
+    await_healed(n, 2)
+    expect(query(n.connect(2), "SELECT sum(v) FROM halves") == [(100,)], "the update is lost")
+
+
+def stores_that_were_away_for_one_start_can_be_put_back(n):
+    """That start has gone on from the mirrors, with manifests that lack all tables."""
+    n.kill(1, 2, 3)
+    stores = [(path, f"{server.dir}/away-{path.name}") for server in n.values() for path in pathlib.Path(server.data).glob("state*")]
+    for path, away in stores:
+        path.rename(away)
+    for server in n.values():
+        server.spawn()
+    await_that(lambda: all(list(path.glob("*.log")) for path, _ in stores), "the stores have been opened", PATIENCE_S)
+    n.kill(1, 2, 3)
+    for path, away in stores:
+        shutil.rmtree(path)
+        os.rename(away, path)
+    n.start(1, 2, 3)
+    await_healed(n, 1)
+
+
 def a_copy_elsewhere_cannot_rejoin(n):
     copy = n.add(4, {"node.id": 1, "cluster.initial": None, "cluster.join": f"127.0.0.1:{n[2].ports['grpc']}"})
     with told_to_rejoin(copy):
@@ -160,7 +200,8 @@ def main():
             a_lost_log_is_replaced_while_clients_write, a_second_loss_within_a_day_needs_a_person,
             without_a_majority_it_waits_and_intact_files_end_that, a_stale_directory_is_replaced_and_kept_meanwhile,
             an_empty_directory_rejoins_only_on_request, a_running_node_rejoins_if_a_table_of_its_log_is_lost,
-            lost_state_stores_need_no_rejoin, a_copy_elsewhere_cannot_rejoin)])
+            lost_state_stores_need_no_rejoin, state_stores_from_before_a_split_are_replaced,
+            stores_that_were_away_for_one_start_can_be_put_back, a_copy_elsewhere_cannot_rejoin)])
 
 
 if __name__ == "__main__":

@@ -122,6 +122,17 @@ def without_the_log_exactly_those_are():
         expect(lost == named, f"they differ in {lost ^ named}")
 
 
+def the_last_block_of_a_file_takes_no_later_table():
+    def add_table(n):
+        admin(n[1], "Flush")
+        with contextlib.closing(n.connect()) as db:
+            query(db, "CREATE TABLE later AS SELECT 1 AS id")
+    with stopped(prepare=add_table) as n:
+        flip_bit_at(n[1], b"kept")
+        said = run_salvage(n[1])
+        expect("public.other: the rows" in said and "later" not in said, said)
+
+
 def a_lost_log_loses_no_row_that_was_applied():
     with stopped(is_encrypted=True) as n:
         remove_log(n[1])
@@ -202,7 +213,8 @@ def refusals_say_what_to_do():
 
 if __name__ == "__main__":
     sys.exit(run_cases([(case.__name__.replace("_", " "), case) for case in (
-        at_most_the_named_rows_are_lost, without_the_log_exactly_those_are, a_lost_log_loses_no_row_that_was_applied,
+        at_most_the_named_rows_are_lost, without_the_log_exactly_those_are, the_last_block_of_a_file_takes_no_later_table,
+        a_lost_log_loses_no_row_that_was_applied,
         a_shard_that_has_lost_its_own_records_keeps_its_rows, rows_of_a_transaction_whose_record_is_lost_are_named,
         a_read_of_the_past_fails_if_older_versions_are_lost, backups_go_on_after_a_damaged_table_is_replaced,
         one_node_of_three_becomes_a_cluster, refusals_say_what_to_do)]))

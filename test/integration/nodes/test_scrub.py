@@ -2,13 +2,14 @@
 """The scrubber's schedule, a disk that keeps failing, and `sherd local damage`. test_scrub.py [CASE...]"""
 import json
 import pathlib
+import signal
 import sys
 
 from cluster import Cluster, query
 from server import Server, await_that, expect, expect_text, metric
 from servers import Servers
 from waiting import Failed
-from nodes.test_damage import Damage, admin, inflict
+from nodes.test_damage import LOG_BLOCK, Damage, admin, inflict
 from nodes.test_rescue import run
 
 COMPLETED = "sherd_scrub_completed_timestamp_seconds"
@@ -88,6 +89,23 @@ def files_that_cannot_be_read_fail_the_status(stack):
     await_that(lambda: "cannot read all its files" not in c.sherd("status --check")[1], "the status forgets it", interval=0.2)
 
 
+def a_misplaced_block_of_whole_records_is_repaired(stack):
+    """All its checksums hold."""
+    s = stack.enter_context(Server()).start()
+    await_that(pathlib.Path(s.data, "mirror", "raft", "CURRENT.copy").exists, "the node has mirrors")
+    conn = s.connect()
+    query(conn, "CREATE TABLE t (v text)")
+    for round_, pattern in enumerate(("raft/*.log", "mirror/raft/*-log.copy"), 1):
+        for _ in range(150):
+            query(conn, "INSERT INTO t SELECT string_agg(md5(random()::text), '') FROM generate_series(1, 40)")
+        s.stop(signal.SIGKILL)
+        path = max(pathlib.Path(s.data).glob(pattern), key=lambda path: path.stat().st_size)
+        expect(path.stat().st_size > 4 * LOG_BLOCK, "the log is too short")
+        inflict(path, Damage("misplaced block", 3 * LOG_BLOCK, path.read_bytes()[LOG_BLOCK:2 * LOG_BLOCK], False))
+        conn = s.start().connect()
+        expect(query(conn, "SELECT count(*) FROM t") == [(150 * round_,)], "rows are lost")
+
+
 def local_damage(stack):
     c = stack.enter_context(Cluster())
 
@@ -121,5 +139,5 @@ def local_damage_of_the_only_copy(stack):
 
 
 if __name__ == "__main__":
-    sys.exit(run((restarts_do_not_begin_anew, a_failing_disk_does_not_lead, files_that_cannot_be_read_fail_the_status, local_damage,
-                  local_damage_of_the_only_copy)))
+    sys.exit(run((restarts_do_not_begin_anew, a_failing_disk_does_not_lead, files_that_cannot_be_read_fail_the_status,
+                  a_misplaced_block_of_whole_records_is_repaired, local_damage, local_damage_of_the_only_copy)))
