@@ -384,8 +384,7 @@ static struct obstacle damage_obstacle(const struct assessment *x, uint64_t remo
             return (struct obstacle){.text = arena_printf(x->arena,
                                                           "node %" PRIu64 " has damaged files, and "
                                                           "this one may have the only good copy",
-                                                          id),
-                                     .will_pass = true};
+                                                          id)};
         }
     }
     return (struct obstacle){0};

@@ -89,6 +89,17 @@ def files_that_cannot_be_read_fail_the_status(stack):
     await_that(lambda: "cannot read all its files" not in c.sherd("status --check")[1], "the status forgets it", interval=0.2)
 
 
+def no_node_is_removed_while_another_has_damage(stack):
+    """The same row is damaged on all nodes, so that the damage lasts."""
+    c = stack.enter_context(Servers(3, {"storage.replica_check_interval": "0s"}))
+    load(c.connect(), 300)
+    c.await_equal()
+    for server in c.values():
+        damage_row(server, 150)
+    expect(c.sherd("check --replicas")[0] != 0, "the check has passed")
+    await_that(lambda: "may have the only good copy" in c.sherd("node remove 3")[1], lambda: c.sherd("node remove 3")[1], interval=0.3)
+
+
 def a_misplaced_block_of_whole_records_is_repaired(stack):
     """All its checksums hold."""
     s = stack.enter_context(Server()).start()
@@ -140,4 +151,5 @@ def local_damage_of_the_only_copy(stack):
 
 if __name__ == "__main__":
     sys.exit(run((restarts_do_not_begin_anew, a_failing_disk_does_not_lead, files_that_cannot_be_read_fail_the_status,
-                  a_misplaced_block_of_whole_records_is_repaired, local_damage, local_damage_of_the_only_copy)))
+                  no_node_is_removed_while_another_has_damage, a_misplaced_block_of_whole_records_is_repaired, local_damage,
+                  local_damage_of_the_only_copy)))
