@@ -345,12 +345,15 @@ Status Damage::keep(uint64_t file)
     return {};
 }
 
+/* A report lasts while the manifest has its hole, because only a store with reports records its holes. */
 void Damage::settle()
 {
     Guard lock(mutex_);
+    std::set<uint64_t> recorded = files_with_holes(recorded_);
     for (auto it = reported_.begin(); it != reported_.end();) {
         auto file = files_.find(*it);
-        if (hole_list_has_file(holes_, *it) || (file != files_.end() && file->second.is_bad())) {
+        if (recorded.count(*it) != 0 || hole_list_has_file(holes_, *it) ||
+            (file != files_.end() && file->second.is_bad())) {
             ++it;
             continue;
         }
