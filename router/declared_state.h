@@ -181,14 +181,13 @@
     \
     X(identity.login, FIXED, GIVEN, ALONG, "") \
     X(identity.revision, DERIVED, OWN, ALONG, "from settings and the catalog") \
-    X(identity.role, DERIVED, OWN, ALONG, "from settings and the catalog") \
     X(identity.current, DERIVED, OWN, ALONG, "from settings and the catalog") \
     X(identity.name, DERIVED, OWN, ALONG, "from settings and the catalog") \
     X(identity.refuses_policies, DERIVED, OWN, ALONG, "from settings") \
     X(identity.user_name, DERIVED, OWN, ALONG, "from settings and the catalog") \
     X(identity.drawn, DERIVED, OWN, ALONG, "from the catalog") \
     X(identity.written, DERIVED, OWN, ALONG, "from the running plan") \
-    X(identity.deputy, SCOPED, TIED(s->identity.deputy != 0), ALONG, "") \
+    X(identity.authority, SCOPED, TIED(identity_is_switched(s)), ALONG, "") \
     X(identity.reload_at, UNSEEN, HOME, ALONG, "") \
     X(identity.hides_values, UNSEEN, OWN, ALONG, "") \
     X(identity.takes_rights, UNSEEN, HOME, ALONG, "") \

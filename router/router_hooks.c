@@ -57,14 +57,14 @@ static const struct schema_hooks for_schema = {
 };
 
 static const struct ddl_hooks for_ddl = {
-    .session.role = identity_role,
+    .session.resolve = identity_resolve,
     .session.login = identity_login,
     .session.is_of_server = internal_is_fixed,
     .session.revokes = identity_revokes,
     .session.is_using = session_is_using,
     .session.end_sessions = signal_end_sessions,
     .session.count_sessions = signal_count_sessions,
-    .session.act_as = internal_act_as,
+    .session.switch_role = identity_switch,
     .session.use_temporary = session_use_temporary,
     .session.validate_routine = routine_validate,
     .session.check_setting = settings_assignment,

@@ -4,6 +4,7 @@
 #include "analyze.h"
 
 #include "base/scoped.h"
+#include "catalog/permitted.h"
 #include "sql/array.h"
 
 bool expr_fits(const struct expr *e, const struct expr *pattern)
@@ -173,8 +174,9 @@ static const struct expr *as_list(struct arena *a, const struct expr *e)
     bool is_widened = (type == TYPE_INT8 && element == TYPE_INT4) ||
                       ((type == TYPE_INT8 || type == TYPE_INT4) && element == TYPE_INT2);
     struct datum array;
+    struct plan_env system = {.authority = authority_of_system(EXEMPT_STORED_VALUES)};
     if ((type != element && !is_widened) || !type_has_order(type) ||
-        status_consume(expr_eval_const(&(struct eval_ctx){.arena = a}, e->args[1], &array)) ||
+        status_consume(expr_compute(&system, &(struct eval_ctx){.arena = a}, e->args[1], &array)) ||
         array.is_null || array_count(&array) == 0) {
         return e;
     }

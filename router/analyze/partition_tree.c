@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "catalog/inherit.h"
+#include "catalog/permitted.h"
 #include "catalog/table.h"
 #include "router/parse.h"
 
@@ -39,8 +40,10 @@ static struct status *add_level(struct fiber *f, const struct plan_env *env, str
     TRY(partition_level(env->catalog, a, p->table, p));
     p->number = tree->nlevels++;
     p->keys = ARENA_ARRAY(a, struct expr *, p->key->n_columns);
+    p->permitted = ARENA_ARRAY(a, const struct permitted *, p->key->n_columns);
     for (size_t i = 0; i < p->key->n_columns; i++) {
-        TRY(analyze_table_expr(f, env, tree->root.table, p->key->columns[i]->sql, a, &p->keys[i]));
+        TRY(inspect_table_expr(f, env, tree->root.table, p->key->columns[i]->sql, a, &p->keys[i]));
+        TRY(expr_permit_analyzed(env, p->keys[i], &p->permitted[i]));
     }
     for (int i = 0; i < p->nchildren; i++) {
         struct partition *child = &p->children[i];

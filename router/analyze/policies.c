@@ -49,7 +49,7 @@ static struct status *condition(struct applying *p, const Sherd__V1__PolicyDesc 
     }
     struct scope *sc = scope_new(z, NULL);
     const PgQuery__RangeVar *own = s->from_clause[0]->range_var;
-    const struct rights_view inside = {p->u->as.role, p->u};
+    const struct rights_view inside = {p->u->as.by, p->u};
     const char *text = z->sql;
     z->sql = NULL;
     const struct plan_env *users = z->env;
@@ -175,7 +175,7 @@ static bool recurses(const struct rights_use *u)
 struct status *policies_apply(struct analyzer *z, struct rights_use *u)
 {
     const Sherd__V1__TableDesc *t = u->table;
-    struct actor a = actor_in(z->env, u->as.role);
+    struct actor a = actor_of(z->env->catalog, z->env->database_id, u->as.by);
     u->has_policies = acl_has_policies(a, t);
     if (!u->has_policies) {
         return NULL;

@@ -283,7 +283,7 @@ struct query {
     type_oid *param_domains; /* by parameter: the domain that the client is told, or 0 */
     type_oid ctid_key_type;  /* of the key whose ctid is compared with a parameter; or 0 */
     struct rights *rights; /* NULL: it needs none */
-    uint32_t role;         /* of its struct plan_env, and so is the next */
+    struct authority by;   /* of its struct plan_env, and so is the next */
     bool refuses_policies;
     bool has_locks;
     bool names_snapshot;      /* it calls pg_current_snapshot(), which must be of the present */

@@ -17,7 +17,7 @@
 
 static struct rights_view view_of(const struct analyzer *z)
 {
-    return z->rights_view != NULL ? *z->rights_view : (struct rights_view){.role = z->env->role};
+    return z->rights_view != NULL ? *z->rights_view : (struct rights_view){.by = z->env->authority};
 }
 
 static struct rights_use *use_add(struct analyzer *z, uint32_t kind, uint32_t id, uint32_t needs)
@@ -27,7 +27,7 @@ static struct rights_use *use_add(struct analyzer *z, uint32_t kind, uint32_t id
     struct rights *r = z->q->rights;
     if (r == NULL) {
         r = z->q->rights = ARENA_NEW(z->a, struct rights);
-        *r = (struct rights){.first = u, .database = z->env->database_id, .role = z->env->role};
+        *r = (struct rights){.first = u, .database = z->env->database_id, .by = z->env->authority};
     } else {
         r->last->next = u;
     }
@@ -37,17 +37,17 @@ static struct rights_use *use_add(struct analyzer *z, uint32_t kind, uint32_t id
 
 const struct rights_view *rights_of_statement(const struct plan_env *env)
 {
-    static const struct rights_view server = {.role = ROLE_FIRST};
-    return env->role != 0 && env_is_servers_statement(env) ? &server : NULL;
+    static const struct rights_view server = {.by = AUTHORITY_OF(ROLE_FIRST)};
+    return env_checks_tables(env) && env_is_servers_statement(env) ? &server : NULL;
 }
 
 struct status *rights_of_schema(struct analyzer *z, uint32_t schema)
 {
-    if (z->env->role == 0 || z->rights_view != NULL || schema == z->env->temp_schema) {
+    if (!env_checks_tables(z->env) || z->rights_view != NULL || schema == z->env->temp_schema) {
         return NULL; /* a view's names were looked up by who made it */
     }
     use_add(z, ACL_SCHEMA, schema, RIGHT_USAGE);
-    return acl_need_on(actor_in(z->env, z->env->role), ACL_SCHEMA, schema, RIGHT_USAGE);
+    return acl_need_on(env_reader(z->env), ACL_SCHEMA, schema, RIGHT_USAGE);
 }
 
 struct status *rights_of_name(struct analyzer *z, uint32_t schema)
@@ -95,30 +95,27 @@ struct status *rights_of_type(struct analyzer *z, const Sherd__V1__TypeDesc *t)
     if (cast_runs_code(env, t)) {
         return rights_of_name(z, t->schema_id);
     }
-    if (env->role == 0 || z->rights_view != NULL || z->sql == NULL || is_stored_text(env) ||
+    if (!env_checks_tables(env) || z->rights_view != NULL || z->sql == NULL || is_stored_text(env) ||
         t->schema_id == env->temp_schema) {
         return NULL;
     }
     return type_usage_warn(
-        env, t, acl_need_on(actor_in(env, env->role), ACL_SCHEMA, t->schema_id, RIGHT_USAGE));
+        env, t, acl_need_on(env_reader(env), ACL_SCHEMA, t->schema_id, RIGHT_USAGE));
 }
 
 void rights_of_functions(struct analyzer *z)
 {
     select_items_need_rights(z);
     for (const struct routine_right *r = z->env->routines->rights; r != NULL; r = r->next) {
-        if (z->env->is_replica && env_is_servers_statement(z->env) &&
-            execute_is_free_for_replica(r->oid)) {
-            continue;
+        if (function_needs_execute(z->env, r->oid)) {
+            use_add(z, ACL_FUNCTION, r->oid, RIGHT_EXECUTE)->as.by = z->env->authority;
         }
-        use_add(z, ACL_FUNCTION, r->oid, RIGHT_EXECUTE)->as.role = env_caller(z->env);
-        z->q->rights->is_internal = z->env->role == 0;
     }
 }
 
 struct rights_use *rights_of_item(struct analyzer *z, const struct nsitem *it)
 {
-    if (view_of(z).role == 0) {
+    if (authority_frees(view_of(z).by, FREE_TABLES)) {
         return NULL;
     }
     const Sherd__V1__TableDesc *t = it->table;
@@ -157,7 +154,7 @@ const struct rights_view *rights_inside(struct analyzer *z, const Sherd__V1__Tab
     struct rights_view *v = ARENA_NEW(z->a, struct rights_view);
     uint32_t owner = role_of_owner(z->env->catalog, view->owner);
     v->policy_of = view_of(z).policy_of;
-    v->role = view->security_invoker ? z->env->role : owner != ROLE_FIRST ? owner : 0;
+    v->by = view->security_invoker ? z->env->authority : authority_of_owner(owner);
     return v;
 }
 
@@ -285,10 +282,11 @@ struct status *rights_finish(struct analyzer *z)
 struct status *rights_of_copy(struct analyzer *z, const Sherd__V1__TableDesc *t,
                               const int *ordinals, int n)
 {
-    if (z->env->role == 0) {
+    if (!env_checks_tables(z->env)) {
         return NULL;
     }
-    if (!z->env->refuses_policies && acl_has_policies(actor_in(z->env, view_of(z).role), t)) {
+    struct actor writer = actor_of(z->env->catalog, z->env->database_id, view_of(z).by);
+    if (!z->env->refuses_policies && acl_has_policies(writer, t)) {
         return status_hint(
             status_new(UNSUPPORTED, "COPY FROM not supported with row-level security"),
             "Use INSERT statements instead.");
@@ -331,9 +329,9 @@ struct status *rights_check(struct rights *r, const struct catalog *c)
     }
     bool hides = false;
     for (const struct rights_use *u = r->first; u != NULL; u = u->next) {
-        TRY(check_use((struct actor){c, r->database, u->as.role}, u));
-        if (u->dml != NULL && r->role != 0) {
-            struct actor user = {c, r->database, r->role};
+        TRY(check_use(actor_of(c, r->database, u->as.by), u));
+        if (u->dml != NULL && !authority_frees(r->by, FREE_TABLES)) {
+            struct actor user = actor_of(c, r->database, r->by);
             struct acl_object o = acl_of_table(c, u->dml->table);
             hides |=
                 (acl_held(user, &o).rights & RIGHT_SELECT) == 0 || acl_has_policies(user, o.table);
@@ -348,7 +346,8 @@ struct status *rights_check_past(const struct rights *r, const struct catalog *n
                                  const struct catalog *then)
 {
     for (const struct rights_use *u = r != NULL ? r->first : NULL; u != NULL; u = u->next) {
-        struct actor is = {now, r->database, u->as.role}, was = {then, r->database, u->as.role};
+        struct actor is = actor_of(now, r->database, u->as.by);
+        struct actor was = actor_of(then, r->database, u->as.by);
         /* Other system relations and sequences are read as they are now. */
         if (u->table != NULL || (u->kind == ACL_TABLE && u->id == CLASS_PG_LARGEOBJECT)) {
             TRY(check_use(was, u));
@@ -371,7 +370,7 @@ bool rights_has_same_policies(const struct rights *r, const struct catalog *c)
         return true;
     }
     for (const struct rights_use *u = r->first; u != NULL; u = u->next) {
-        struct actor a = {c, r->database, u->as.role};
+        struct actor a = actor_of(c, r->database, u->as.by);
         if (u->rel != NULL && acl_has_policies(a, u->table) != u->has_policies) {
             return false;
         }

@@ -18,7 +18,7 @@
 #include "analyze.h"
 
 struct rights_view {                    /* the text of a view or a policy is being analyzed */
-    uint32_t role;                      /* as in struct plan_env */
+    struct authority by;                /* whose privileges and policies count */
     const struct rights_use *policy_of; /* the innermost policy around it, or NULL */
 };
 
@@ -45,12 +45,12 @@ struct rights_use {
 
 struct rights {
     struct rights_use *first, *last;
-    uint32_t database, role;
+    uint32_t database;
+    struct authority by; /* of the statement */
     bool has_row_security; /* one of its tables */
     /* rights_check() has passed with the catalog of this revision, and found that: */
     uint64_t passed;
     bool hides_values; /* it writes rows that its user may not read */
-    bool is_internal;  /* The server runs it for env->caller, so no session checks it. */
 };
 
 /* ---- analysis ---- */

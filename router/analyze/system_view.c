@@ -15,7 +15,8 @@ struct status *system_view_item(struct analyzer *z, const struct system_table *v
     const char *sql = z->sql;
     z->sql = NULL;
     z->view_depth++;
-    const struct rights_view *around = z->rights_view, system = {0};
+    const struct rights_view *around = z->rights_view;
+    const struct rights_view system = {.by = authority_of_system(EXEMPT_SERVER_WORK)};
     const struct plan_env *env = z->env;
     struct plan_env *own = ARENA_NEW(z->a, struct plan_env);
     *own = *env;

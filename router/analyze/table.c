@@ -249,7 +249,7 @@ struct status *analyze_table_expr(struct fiber *f, const struct plan_env *env,
                                   struct arena *a, struct expr **out)
 {
     TRY(inspect_table_expr(f, env, table, sql, a, out));
-    return env->routines == NULL ? execute_check(env, *out) : NULL;
+    return expr_permit_analyzed(env, *out, NULL);
 }
 
 struct status *table_expr(struct analyzer *z, const Sherd__V1__TableDesc *t, const char *sql,

@@ -169,7 +169,7 @@ struct status *select_items_analyze(struct analyzer *z, struct scope *sc,
 {
     *out_items = NULL;
     /* The outputs of the statement itself are all read. */
-    if (z->env->routines == NULL || z->env->role == 0 ||
+    if (z->env->routines == NULL || !env_checks_tables(z->env) ||
         (sc->parent == NULL && z->view_depth == 0)) {
         return analyze_targets(z, sc, s->target_list, s->n_target_list, out);
     }
@@ -214,13 +214,30 @@ void select_items_in_from(struct analyzer *z, const struct block *b)
     }
 }
 
-void select_items_end_cte(struct analyzer *z, const struct cte *cte)
+struct routine_right *select_items_begin_cte(struct analyzer *z)
 {
-    const struct routine_uses *uses = z->env->routines;
-    if (uses != NULL && (uses->rights != NULL || uses->items != NULL)) {
+    struct routine_uses *uses = z->env->routines;
+    struct routine_right *before = uses != NULL ? uses->rights : NULL;
+    if (uses != NULL) {
+        uses->rights = NULL;
+    }
+    return before;
+}
+
+void select_items_end_cte(struct analyzer *z, const struct cte *cte, struct routine_right *before)
+{
+    struct routine_uses *uses = z->env->routines;
+    if (uses == NULL) {
+        return;
+    }
+    const struct routine_right *own = uses->rights;
+    if (own != NULL || uses->items != NULL) {
         struct select_item *item = add_item(z, NULL);
         item->cte = cte;
-        item->cte_rights = uses->rights;
+        item->cte_rights = own;
+    }
+    for (uses->rights = before; own != NULL; own = own->next) {
+        routine_uses_right(z->env, own->oid);
     }
 }
 

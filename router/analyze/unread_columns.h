@@ -27,8 +27,9 @@ void select_item_is_output(struct analyzer *z, struct select_item *item, int var
 /* The rels from `top` down to `rows`, without that one, compute the nouts outputs of its query. */
 void select_item_is_computed_in(struct select_item *item, struct rel *top, const struct rel *rows,
                                 int nouts);
-/* Keeps the functions noted since waiver_begin(). select_items_link() notes them for each reference. */
-void select_items_end_cte(struct analyzer *z, const struct cte *cte);
+/* These two keep the calls of a WITH query. select_items_link() notes them for each reference. */
+struct routine_right *select_items_begin_cte(struct analyzer *z);
+void select_items_end_cte(struct analyzer *z, const struct cte *cte, struct routine_right *before);
 /* The columns of `to` are those of n other blocks: the sides of a UNION ALL, or the query of `cte`. */
 void select_items_link(struct analyzer *z, const struct block *to, int n, const struct block *from,
                        const struct cte *cte);

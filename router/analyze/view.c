@@ -59,7 +59,7 @@ static struct status *judge_as_ever(void *ctx, const struct type_field *f, const
         return st;
     }
     status_free(st); /* The reader of a stored literal needs no EXECUTE on built-in functions. */
-    execute_waive(&env);
+    env.authority = authority_of_system(EXEMPT_STORED_VALUES);
     env.routines = NULL;
     return domain_check_field(&env, f, v);
 }

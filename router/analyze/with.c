@@ -292,12 +292,11 @@ static struct status *cte_analyze(struct analyzer *z, struct cte *c)
     *slot = c;
     const struct place *around_place = z->place, inside = {"a subquery", around_place};
     z->place = c->is_inside ? &inside : around_place;
-    struct routine_right *before = waiver_begin(z->env);
+    struct routine_right *before = select_items_begin_cte(z);
     struct status *st = is_select(c->query)
                             ? analyze_select(z, around, c->query->select_stmt, &b, &sub)
                             : write_block(z, c, around, &b);
-    select_items_end_cte(z, c);
-    waiver_end(z->env, before, WAIVE_NOTHING);
+    select_items_end_cte(z, c, before);
     *slot = first;
     z->place = around_place;
     z->open_cte = c->around;
@@ -338,10 +337,10 @@ struct status *analyze_unread_ctes(struct analyzer *z)
         z->env = q->ctes[i]->env;
         struct routine_uses *uses = z->env->routines;
         struct select_item *items = uses != NULL ? uses->items : NULL;
-        struct routine_right *before = waiver_begin(z->env);
+        struct call_mark before = calls_mark(z->env);
         struct status *st = cte_analyze(z, q->ctes[i]);
-        waiver_end(z->env, before, q->ctes[i]->dml == NULL ? WAIVE_ALL : WAIVE_NOTHING);
         if (uses != NULL && q->ctes[i]->dml == NULL) {
+            calls_exempt(z->env, before, EXEMPT_NOT_EVALUATED);
             uses->items = items;
         }
         z->env = env;

@@ -10,6 +10,7 @@
 #include "catalog/definition.h"
 #include "catalog/extensions/reference_systems.h"
 #include "catalog/names.h"
+#include "catalog/permitted.h"
 #include "exec/exec.h"
 #include "metadata/large_catalog.h"
 #include "session/internal.h"
@@ -140,7 +141,7 @@ struct derived *derived_open(struct fiber *f, const struct restore *x,
                                .catalog = catalog_working_copy(x->d->catalog, a),
                                .database_id = t->database_id,
                                .io = &w->io,
-                               .role = ROLE_FIRST,
+                               .authority = authority_of_system(EXEMPT_STORED_VALUES),
                                .is_replica = true,
                                .fires_no_triggers = true};
     w->eval = reference_eval_ctx(a, &w->env, NULL);
@@ -197,8 +198,10 @@ static bool may_differ(struct derived *w, const struct expr *e, const char *sql)
 static struct status *evaluate(struct derived *w, const struct expr *e, struct datum *out,
                                bool *out_failed)
 {
+    const struct permitted *p = NULL;
+    TRY(expr_permit(&w->env, e, &p));
     bool was_allowed = fiber_allow_parking(true);
-    struct status *st = expr_eval(&w->eval, e, &w->row, NULL, 1, out);
+    struct status *st = permitted_eval(&w->eval, p, &w->row, NULL, 1, out);
     (void)fiber_allow_parking(was_allowed);
     *out_failed = error_is_of_data(st) && status_consume(st);
     return *out_failed ? NULL : st;

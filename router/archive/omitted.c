@@ -163,8 +163,8 @@ struct status *omitted_record(struct job_run *run, const Sherd__V1__ArchivePiece
 static const char *repair_sql(struct ddl *d, const Sherd__V1__TableDesc *t,
                               const Sherd__V1__IndexDesc *ix)
 {
-    struct plan_env env = {
-        .router = d->router, .catalog = d->catalog, .database_id = t->database_id};
+    struct plan_env env =
+        env_of_system(d->router, d->catalog, t->database_id, EXEMPT_NOT_EVALUATED);
     const char *sql =
         ix->exclude_method[0] == '\0'
             ? index_text(&env, d->a, t, ix, false)

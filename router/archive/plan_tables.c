@@ -124,7 +124,7 @@ static struct status *load_original(struct planning *p, uint32_t database)
 
 static struct plan_env original_env(const struct planning *p, uint32_t database)
 {
-    return (struct plan_env){.router = p->d->router, .catalog = p->original, .database_id = database};
+    return env_of_system(p->d->router, p->original, database, EXEMPT_NOT_EVALUATED);
 }
 
 /* From the tables that stay behind. */

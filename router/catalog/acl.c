@@ -316,6 +316,9 @@ struct held acl_held(struct actor a, const struct acl_object *o)
     if (actor_is_super(a)) {
         return (struct held){all, all};
     }
+    if (a.role == ROLE_NONE) {
+        return (struct held){0};
+    }
     struct acl_item first[BUILT_IN_MAX];
     const Sherd__V1__AccessDesc *d = catalog_access(a.catalog, o->id);
     struct held h =

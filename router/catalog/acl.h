@@ -55,10 +55,23 @@ struct actor { /* a role in a database; one that was dropped has what PUBLIC has
     uint32_t database;
     uint32_t role;
 };
-/* role: as in struct plan_env. */
 static inline struct actor actor_in(const struct plan_env *env, uint32_t role)
 {
-    return (struct actor){env->catalog, env->database_id, role != 0 ? role : ROLE_FIRST};
+    return (struct actor){env->catalog, env->database_id, role};
+}
+static inline struct actor actor_of(const struct catalog *c, uint32_t database, struct authority a)
+{
+    return (struct actor){c, database, authority_is_super(a) ? ROLE_FIRST : authority_role(a)};
+}
+/* The role for which the statement runs. It needs EXECUTE on the statement's calls. */
+static inline struct actor env_user(const struct plan_env *env)
+{
+    return actor_of(env->catalog, env->database_id, env->authority);
+}
+/* Whose privileges on tables and schemas count. */
+static inline struct actor env_reader(const struct plan_env *env)
+{
+    return env_checks_tables(env) ? env_user(env) : actor_in(env, ROLE_FIRST);
 }
 
 /* Roles from before privileges could do everything, and still can. NULL is none. */

@@ -7,6 +7,7 @@
 #include "inherit.h"
 #include "sql/collator.h"
 #include "sql/partition_hash.h"
+#include "permitted.h"
 #include "table.h"
 
 #include <stdlib.h>
@@ -340,7 +341,7 @@ struct status *partition_route(const struct partition_tree *tree, const struct e
     while (p->key != NULL) {
         int n = (int)p->key->n_columns;
         for (int k = 0; k < n; k++) {
-            TRY(expr_eval(&ctx, p->keys[k], rows, &i, 1, &key[k]));
+            TRY(permitted_eval(&ctx, p->permitted[k], rows, &i, 1, &key[k]));
         }
         int child = partition_of_slot(p, partition_slot(p, key, n, 0));
         if (child < 0) {

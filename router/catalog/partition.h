@@ -49,9 +49,10 @@ struct partition {
     struct partition_entry *entries; /* sorted */
     const char **locales; /* by column of the key: that of a nondeterministic collation, or NULL */
     /* In a tree: */
-    int number;         /* among the leaves, or among the others */
-    struct expr **keys; /* over the ordinals of the root */
-    int *from_root;     /* of a leaf, by its ordinal: the root's; -1 = none */
+    int number;                         /* among the leaves, or among the others */
+    struct expr **keys;                 /* over the ordinals of the root */
+    const struct permitted **permitted; /* the same, to be evaluated */
+    int *from_root;                     /* of a leaf, by its ordinal: the root's; -1 = none */
 };
 
 struct partition_tree {

@@ -121,7 +121,7 @@ struct routine_cache {
     void *data;
     void (*release)(void *data);
     /* The session layer's: this role had EXECUTE in the catalog of this revision. */
-    uint32_t allowed_role;
+    uint64_t allowed_role;
     uint64_t allowed_revision;
 };
 

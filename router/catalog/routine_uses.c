@@ -63,7 +63,8 @@ static void add_once(struct arena *a, struct routine_right **list, uint32_t oid)
 
 void routine_uses_right(const struct plan_env *env, uint32_t oid)
 {
-    if (env->routines != NULL && env_caller(env) != 0) {
+    if (env->routines != NULL && !authority_is_super(env->authority)) {
+        env->routines->nroutine_rights += oid >= OID_FIRST_OF_USERS;
         add_once(env->routines->arena, &env->routines->rights, oid);
     }
 }

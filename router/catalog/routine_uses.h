@@ -27,6 +27,7 @@ struct routine_uses {
     uint64_t stamp; /* catalog_routines_stamp() of a catalog in which the names mean the same */
     struct routine_name *names;
     struct routine_right *rights; /* not noted for a superuser */
+    int nroutine_rights;          /* how often one of them was noted for a user's routine */
     struct select_item *items;    /* with more rights: analyze/unread_columns.h */
     bool has_routines;            /* some name is that of a user's routine */
     int ncalls;                   /* calls of routines that were not inlined */
@@ -39,12 +40,6 @@ struct routine_uses {
     struct routine_right *open;   /* see routine_uses_operator() */
     uint64_t open_revision;       /* of a catalog in which those are open to all; or 0 */
 };
-
-/* The role that needs EXECUTE, or 0 if none does. */
-static inline uint32_t env_caller(const struct plan_env *env)
-{
-    return env->role != 0 ? env->role : env->caller;
-}
 
 struct routine_uses *routine_uses_create(const struct plan_env *env, struct arena *a);
 

@@ -20,7 +20,7 @@ struct seal *seal_create(const struct plan_env *env, struct arena *a, const Sher
                           .catalog = catalog_ref(env->catalog),
                           .database_id = t->database_id,
                           .owner = arena_strdup(a, t->owner),
-                          .writer = env_caller(env),
+                          .writer = env->authority,
                           .is_legacy_comparison = env->is_legacy_comparison,
                           .nsettings = t->index_code->n_settings};
     seal->settings = ARENA_ARRAY(a, const char *, seal->nsettings + 1);

@@ -14,7 +14,7 @@ struct seal {
     const char **settings;     /* IndexCode.settings */
     struct list idle;          /* private sessions that no call is using */
     bool is_legacy_comparison; /* as in the plan_env of the key */
-    uint32_t writer;           /* the role that needs the key, or 0 for a superuser */
+    struct authority writer;   /* that needs the key */
 };
 
 /* session/routine/sealed.c implements these, and router_hooks.c fills them in. */

@@ -29,7 +29,7 @@ struct table_choice {
 /* Findings show values and tell which rows exist, so the user must be able to read every row. */
 static struct status *may_read_directly(const struct plan_env *env, const Sherd__V1__TableDesc *t)
 {
-    struct actor user = actor_in(env, env->role);
+    struct actor user = env_reader(env);
     if (t->schema_id != env->temp_schema) {
         TRY(acl_need_on(user, ACL_SCHEMA, t->schema_id, RIGHT_USAGE));
     }
@@ -275,7 +275,7 @@ struct status *system_fill_check(struct fiber *f, struct exec *x, struct system_
     TRY(txn_read_timestamp(f, x->txn, &c.snapshot));
     c.branch = bases_sort(branch_of(router_meta(x->env.router), x->arena, x->env.database_id));
     c.eval = reference_eval_ctx(x->arena, &x->env, x->txn);
-    if (noids == 0 && actor_is_super(actor_in(&x->env, x->env.role))) {
+    if (noids == 0 && actor_is_super(env_reader(&x->env))) {
         TRY(check_catalog(&c));
         arena_reset(table_arena);
     }

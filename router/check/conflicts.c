@@ -12,6 +12,7 @@
 #include "base/scoped.h"
 #include "base/turn.h"
 #include "bulk/key_form.h"
+#include "catalog/permitted.h"
 #include "exec/write/exclusion.h"
 #include "sql/operator_impl.h"
 
@@ -27,9 +28,10 @@ struct conflict_check {
     const Sherd__V1__IndexDesc *ix;
     struct key_form *form;
     struct buf note;
-    int nequal;            /* leading columns that are compared by = */
-    struct expr *conflict; /* over the other columns of two keys; NULL if there are none */
-    struct batch *pair;    /* its input: the columns of one key, then those of the other */
+    int nequal; /* leading columns that are compared by = */
+    const struct permitted
+        *conflict;      /* over the other columns of two keys; NULL if there are none */
+    struct batch *pair; /* its input: the columns of one key, then those of the other */
     /* Accepted ranges are disjoint and sorted, so only the last one can overlap a later one. */
     bool keeps_only_last;
 
@@ -57,6 +59,7 @@ static struct status *compile_exclusion(struct conflict_check *k)
     k->pair = batch_create(a, n + n, types, 1);
     k->pair->nrows = 1;
     k->nequal = 0;
+    struct expr *conflict = NULL;
     for (int i = 0; i < n; i++) {
         const char *op = k->ix->columns[i]->exclude_op;
         struct expr *test;
@@ -65,11 +68,12 @@ static struct status *compile_exclusion(struct conflict_check *k)
             continue;
         }
         TRY(make_op(&z, op, query_column(&q, i), query_column(&q, n + i), -1, &test));
-        k->conflict = expr_and(a, k->conflict, test);
+        conflict = expr_and(a, conflict, test);
         k->keeps_only_last = k->nequal == n - 1 && strcmp(op, "&&") == 0 &&
                              range_of(range_subtype(types[i])) == types[i];
     }
-    return NULL;
+    struct plan_env system = {.authority = authority_of_system(EXEMPT_STORED_VALUES)};
+    return conflict != NULL ? expr_permit(&system, conflict, &k->conflict) : NULL;
 }
 
 struct status *conflict_check_create(struct checker *c, const Sherd__V1__TableDesc *t,
@@ -123,7 +127,7 @@ static struct status *find_conflict(struct conflict_check *k, struct datum *row,
             k->pair->cols[i] = &row[k->ix->columns[i]->ordinal];
             k->pair->cols[n + i] = &(*out)->row[k->ix->columns[i]->ordinal];
         }
-        TRY(expr_eval(&ctx, k->conflict, k->pair, NULL, 1, &conflicts));
+        TRY(permitted_eval(&ctx, k->conflict, k->pair, NULL, 1, &conflicts));
         if (!conflicts.is_null && conflicts.i != 0) {
             break;
         }

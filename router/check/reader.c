@@ -4,6 +4,7 @@
  */
 #include "checker.h"
 
+#include "catalog/permitted.h"
 #include "catalog/vector_index.h"
 
 #include "base/check.h"
@@ -201,5 +202,8 @@ struct status *check_eval(struct checker *c, const Sherd__V1__TableDesc *t, cons
 {
     struct eval_ctx ctx = c->eval;
     ctx.arena = c->row_arena;
-    return expr_eval(&ctx, e, batch_of_row(c->row_arena, t, row), NULL, 1, out);
+    struct plan_env system = {.authority = authority_of_system(EXEMPT_STORED_VALUES)};
+    const struct permitted *p = NULL;
+    TRY(expr_permit(&system, e, &p));
+    return permitted_eval(&ctx, p, batch_of_row(c->row_arena, t, row), NULL, 1, out);
 }

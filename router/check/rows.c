@@ -106,8 +106,7 @@ static struct row_rule choose_rule(struct row_check *r, const struct expr *e, co
     }
     if (!spatial.is_found) {
         check_note_skipped(r->c, t, what, name, "It calls a function that is not inlined");
-    } else if (status_consume(
-                   acl_need_owner(actor_in(env, env->role), acl_of_table(env->catalog, t)))) {
+    } else if (status_consume(acl_need_owner(env_reader(env), acl_of_table(env->catalog, t)))) {
         check_note_skipped(r->c, t, what, name, "Only the table's owner can check it");
         r->is_incomplete = true;
     } else {
@@ -282,7 +281,7 @@ struct status *check_table_rows(struct checker *c, const Sherd__V1__TableDesc *t
     struct row_check r = {.c = c};
     struct plan_env env = c->x->env;
     env.is_replica = true; /* leaves the foreign keys out */
-    execute_waive(&env);   /* It repeats the calls that were made for the stored rows. */
+    env.authority = authority_of_system(EXEMPT_STORED_VALUES);
     Sherd__V1__TableDesc *unowned = ARENA_NEW(c->table_arena, Sherd__V1__TableDesc);
     *unowned = *t;
     unowned->owner =

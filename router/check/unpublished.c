@@ -52,7 +52,7 @@ struct status *check_unpublished(struct fiber *f, const struct unpublished *tabl
                      .env = {.router = tables->router,
                              .catalog = tables->catalog,
                              .database_id = t->database_id,
-                             .role = ROLE_FIRST,
+                             .authority = authority_of_system(EXEMPT_STORED_VALUES),
                              .fires_no_triggers = true}};
     const struct type_io io = {.names = &database_names, .names_ctx = &x.env};
     x.env.io = &io;

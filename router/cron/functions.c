@@ -15,11 +15,10 @@
 static struct datum caller(struct session *s, const struct catalog *c, struct arena *a)
 {
     const struct routine_frame *frame = routine_innermost(s);
-    uint32_t inner = identity_act_as(s, frame != NULL ? frame->deputy : identity_of(s, c)->deputy);
-    struct slice name = arena_copy(a, slice_str(identity_of(s, c)->name));
-    job_roles_note_caller(s, c, identity_of(s, c)->name);
-    (void)identity_act_as(s, inner);
-    return datum_bytes(name);
+    struct authority outer = frame != NULL ? frame->role.outer : identity_authority(s, c);
+    const char *name = role_name(c, authority_role(identity_resolve(s, c, outer)));
+    job_roles_note_caller(s, c, name);
+    return datum_bytes(arena_copy(a, slice_str(name)));
 }
 
 static struct status *announce_change(struct fiber *f, struct session *s, const struct catalog *c)

@@ -294,10 +294,11 @@ static struct status *report_hidden_rows(struct fiber *f, const struct pass *p)
     struct internal_statement count = {.sql = arena_printf(a, "SELECT count(*) FROM %s", p->rows)};
     int64_t all = 0, visible = 0;
     TRY(internal_script(f, p->session, "BEGIN ISOLATION LEVEL REPEATABLE READ"));
-    uint32_t deputy = identity_act_as(s, ROLE_FIRST);
-    struct status *st = count_rows(f, p, count, &all);
-    (void)identity_act_as(s, deputy);
-    TRY(st);
+    {
+        SCOPED_ROLE(superuser);
+        identity_switch(s, ROLE_FIRST, SWITCH_DEFINER, &superuser);
+        TRY(count_rows(f, p, count, &all));
+    }
     TRY(count_rows(f, p, count, &visible));
     if (visible < all) {
         pass_over(p->sweep, status_sql(DENIED, "42501",

@@ -218,6 +218,7 @@ static struct status *convert_in(struct ddl *d, const ProtobufCMessage *descript
                      .env = {.router = d->router,
                              .catalog = d->catalog,
                              .database_id = database,
+                             .authority = authority_of_system(EXEMPT_SERVER_WORK),
                              .search_path = {public != NULL ? public->id : schema, schema},
                              .search_path_count = 2,
                              .io = &io}};

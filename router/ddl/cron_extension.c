@@ -170,7 +170,7 @@ struct status *cron_extension_check(struct ddl *d, const char *schema)
 {
     const Sherd__V1__DatabaseDesc *home = cron_database(d->catalog);
     const char *named = cron_stored_setting(d->catalog, 0, "cron.database_name");
-    if (d->role != 0) {
+    if (!ddl_is_super(d)) {
         return status_hint(
             status_sql(DENIED, "42501", "permission denied to create extension \"pg_cron\""),
             "Must be superuser to create this extension.");

@@ -754,7 +754,7 @@ static void resolve_path_again(struct ddl *d)
 {
     struct plan_env *env = &d->x->env;
     struct search_path path = search_path_resolve(
-        actor_in(env, d->role), arena_strndup(d->a, env->user.data, env->user.len), env->temp_schema,
+        env_user(env), arena_strndup(d->a, env->user.data, env->user.len), env->temp_schema,
         env->hooks->setting(env->session, "search_path"));
     memcpy(env->search_path, path.schemas, sizeof(path.schemas));
     env->search_path_count = path.count;
@@ -771,6 +771,8 @@ struct status *ddl_execute(struct fiber *f, struct exec *x, const struct parsed 
                     .schema = x->schema,
                     .parsed = p,
                     .index = i};
+    TRY(env_need_authority(&x->env));
+    x->env.user = arena_copy(x->arena, x->env.user); /* The session's name changes with its role. */
     struct catalog *given = x->env.catalog;
     struct status *st = NULL;
     int mark = schema_mark(x->schema);
@@ -785,11 +787,10 @@ struct status *ddl_execute(struct fiber *f, struct exec *x, const struct parsed 
         x->env.catalog = d.catalog;
         ddl_change_init(&d);
         d.tag = ddl_tag(p, i);
-        d.role =
-            x->env.session != NULL ? ddl_hooks(&d)->session.role(x->env.session, d.catalog) : 0;
-        x->env.role = 0;
-        x->env.caller = d.role;
         if (x->env.session != NULL) {
+            x->env.authority = authority_exempt(
+                ddl_hooks(&d)->session.resolve(x->env.session, d.catalog, x->env.authority),
+                EXEMPT_SCHEMA_CHANGE);
             resolve_path_again(&d);
         }
         st = run_with_events(&d, attempt == 0, &mark);

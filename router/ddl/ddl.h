@@ -53,7 +53,6 @@ struct ddl {
     const char *tag;
     const struct parsed *parsed;
     int index;     /* of the statement in parsed */
-    uint32_t role; /* who asks, as in struct plan_env; x->env has 0, for queries of our own */
     struct ddl_events *events; /* trigger/event_trigger.h; NULL if no event trigger can fire */
     struct room_estimate {     /* outlook.h: of the table or the partitions being built */
         uint32_t parent_id;    /* of those partitions; or 0 */
@@ -69,6 +68,25 @@ struct ddl {
 static inline const struct ddl_hooks *ddl_hooks(const struct ddl *d)
 {
     return d->router->ddl_hooks;
+}
+
+/* The role that asks for the change. A job has none. */
+static inline uint32_t ddl_role(const struct ddl *d)
+{
+    return authority_role(d->x->env.authority);
+}
+
+static inline bool ddl_is_super(const struct ddl *d)
+{
+    return authority_is_super(d->x->env.authority);
+}
+
+/* Until the scope ends, functions run as the table's owner, whom the statement's role need not trust. */
+static inline void ddl_switch_to_owner(const struct ddl *d, const Sherd__V1__TableDesc *t,
+                                       struct role_scope *scope)
+{
+    ddl_hooks(d)->session.switch_role(d->x->env.session, role_of_owner(d->catalog, t->owner),
+                                      SWITCH_RESTRICTED, scope);
 }
 
 /* ---- the change under construction (ddl.c) ---- */

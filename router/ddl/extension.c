@@ -180,7 +180,7 @@ static struct status *warn_of_default_privileges(struct ddl *d, const char *name
 {
     const struct plan_env *env = &d->x->env;
     const char *user = arena_strndup(d->a, env->user.data, env->user.len);
-    uint32_t creator = d->role == 0 ? role_of_owner(d->catalog, user) : ROLE_FIRST;
+    uint32_t creator = ddl_is_super(d) ? role_of_owner(d->catalog, user) : ROLE_FIRST;
     const Sherd__V1__AccessDesc *defaults = catalog_access(
         d->catalog, (struct access_id){ACL_DEFAULTS | ACL_FUNCTION, creator, 0, env->database_id});
     struct acl list = acl_stored(d->a, defaults);

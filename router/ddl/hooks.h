@@ -8,14 +8,14 @@
 struct running_script;
 
 struct ddl_session_hooks {
-    /* The current role in that catalog, as in plan_env.role. */
-    uint32_t (*role)(struct session *s, const struct catalog *c);
+    /* identity_resolve() and identity_switch() of session/identity.h. */
+    struct authority (*resolve)(struct session *s, const struct catalog *c, struct authority a);
+    void (*switch_role)(struct session *s, uint32_t role, enum role_switch how,
+                        struct role_scope *scope);
     /* The oid of the role that logged in. */
     uint32_t (*login)(const struct session *s);
     /* Whether the server runs its own statements in this session. */
     bool (*is_of_server)(const struct session *s);
-    /* The session acts as `role` until this is called with what it returns. */
-    uint32_t (*act_as)(struct session *s, uint32_t role);
     /* The transaction revokes privileges, so its commit waits until every router knows. */
     void (*revokes)(struct session *s);
     /* Whether a statement around the running one reads or writes the table. */

@@ -160,7 +160,7 @@ struct status *ddl_vacuum(struct ddl *d, const PgQuery__VacuumStmt *s)
     /* The usual maintenance jobs name tables or ask for ANALYZE, and must not destroy history. Nor must
      * a rehearsal, because the history is that of all databases. */
     const char *rehearsal = env_setting(&d->x->env, "sherd.rehearsal");
-    vacuum.may_end_history = d->role == 0 && s->n_rels == 0 && !analyzes(s) &&
+    vacuum.may_end_history = ddl_is_super(d) && s->n_rels == 0 && !analyzes(s) &&
                              (rehearsal == NULL || strcmp(rehearsal, "on") != 0);
     bool does_nothing = is_on(s->n_options, s->options, "only_database_stats");
     if (does_nothing && (s->n_rels > 0 || analyzes(s))) {

@@ -66,8 +66,9 @@ static bool needs_own_txn(const struct ddl *d, const struct plan *plan)
     return needs;
 }
 
-static struct status *run_query(struct ddl *d, uint32_t caller, const Sherd__V1__TableDesc *checked,
-                                const char *sql, bool *out_any, char **out_row)
+static struct status *run_query(struct ddl *d, struct authority by,
+                                const Sherd__V1__TableDesc *checked, const char *sql,
+                                bool *out_any, char **out_row)
 {
     struct parsed *p;
     SCOPED_PROGRESS(progress);
@@ -79,8 +80,8 @@ static struct status *run_query(struct ddl *d, uint32_t caller, const Sherd__V1_
     struct arena *a = arena_create(0);
     struct exec x = *d->x; /* the operators keep its address */
     x.env.is_stored_text = true;
-    x.env.caller = caller;
-    x.env.avoids_inlining |= d->role != 0; /* A body needs EXECUTE only for the calls that it reaches. */
+    x.env.authority = by;
+    x.env.avoids_inlining |= !ddl_is_super(d); /* A body needs EXECUTE only for the calls that it reaches. */
     x.env.fires_no_triggers = true;
     x.env.column_cache = COLUMN_CACHE_OFF;
     struct status *st = plan_statement(d->f, &x.env, p, 0, NULL, 0, &plan);
@@ -132,13 +133,13 @@ static struct status *run_query(struct ddl *d, uint32_t caller, const Sherd__V1_
 struct status *query_has_rows(struct ddl *d, const Sherd__V1__TableDesc *checked, const char *sql,
                               bool *out_any)
 {
-    return run_query(d, d->x->env.caller, checked, sql, out_any, NULL);
+    return run_query(d, d->x->env.authority, checked, sql, out_any, NULL);
 }
 
 struct status *query_first_key(struct ddl *d, const Sherd__V1__TableDesc *checked, const char *sql,
                                bool *out_any, char **out_row)
 {
-    return run_query(d, 0, checked, sql, out_any, out_row);
+    return run_query(d, authority_of_system(EXEMPT_STORED_VALUES), checked, sql, out_any, out_row);
 }
 
 /* ---- scanning a table's rows with their keys ---- */

@@ -166,7 +166,7 @@ static void use_catalog(struct decoder *d, struct catalog *c)
     session_env(d->session, present, &d->env); /* The session must not act on earlier rights. */
     catalog_unref(present);
     d->env.catalog = catalog_ref(c);
-    d->env.role = 0; /* The REPLICATION right covers all tables. */
+    d->env.authority = authority_of_system(EXEMPT_SERVER_WORK); /* REPLICATION covers all tables. */
 }
 
 static int by_attnum(const void *a, const void *b)

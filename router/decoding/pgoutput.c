@@ -57,10 +57,10 @@ struct sent_table {
     char as_identity;
     int column_count; /* that are sent */
     uint32_t *ordinals;
-    struct expr *filters[3]; /* for INSERT, UPDATE and DELETE; NULL passes all rows */
-    struct batch row;        /* for the filters */
-    type_oid *types;         /* by ordinal */
-    struct slice *preamble;  /* the Type messages, and last the Relation message */
+    const struct permitted *filters[3]; /* for INSERT, UPDATE and DELETE; NULL passes all rows */
+    struct batch row;                   /* for the filters */
+    type_oid *types;                    /* by ordinal */
+    struct slice *preamble;             /* the Type messages, and last the Relation message */
     int preamble_count;
     uint64_t digest, definition;
     struct told_relation *told, *told_as; /* of the table, and of the one that it is sent as */
@@ -340,15 +340,16 @@ static struct told_relation *told_of(struct decoder *d, uint32_t id)
 /* The consumer needs EXECUTE as of the change. A later GRANT also counts, so that the slot can go on. */
 static struct status *analyze_filter(struct fiber *f, struct decoder *d,
                                      const Sherd__V1__TableDesc *desc, const char *sql,
-                                     struct expr **out)
+                                     const struct permitted **out)
 {
+    struct expr *e = NULL;
     struct plan_env then = d->env, now;
     struct catalog *present = session_catalog(d->session);
     session_env(d->session, present, &now);
-    then.caller = now.role;
-    struct status *st = inspect_table_expr(f, &then, desc, sql, d->table_arena, out);
-    if (st == NULL && status_consume(execute_check(&then, *out))) {
-        st = execute_check(&now, *out);
+    then.authority = authority_exempt(now.authority, EXEMPT_DEFINITION);
+    struct status *st = inspect_table_expr(f, &then, desc, sql, d->table_arena, &e);
+    if (st == NULL && status_consume(expr_permit(&then, e, out))) {
+        st = expr_permit(&now, e, out);
     }
     catalog_unref(present);
     return st;
@@ -463,8 +464,8 @@ static struct status *write_commit(struct fiber *f, struct decoder *d, const str
 
 /* ---- rows ---- */
 
-static struct status *passes(struct decoder *d, struct sent_table *t, const struct expr *filter,
-                             const struct datum *row, bool *out)
+static struct status *passes(struct decoder *d, struct sent_table *t,
+                             const struct permitted *filter, const struct datum *row, bool *out)
 {
     struct pgoutput *p = d->own;
     struct eval_ctx eval = {.arena = p->filter_arena, .io = d->env.io};
@@ -475,7 +476,7 @@ static struct status *passes(struct decoder *d, struct sent_table *t, const stru
         copy[i] = row[i];
         t->row.cols[i] = &copy[i];
     }
-    TRY(expr_eval(&eval, filter, &t->row, NULL, 1, &result));
+    TRY(permitted_eval(&eval, filter, &t->row, NULL, 1, &result));
     *out = !result.is_null && result.i != 0;
     return NULL;
 }
@@ -485,7 +486,7 @@ static struct status *choose_message(struct decoder *d, const struct stream_even
                                      struct sent_table *t, char *out)
 {
     int action = e->kind == STREAM_INSERT ? 0 : e->kind == STREAM_UPDATE ? 1 : 2;
-    const struct expr *filter = t->filters[action];
+    const struct permitted *filter = t->filters[action];
     *out = 0;
     if ((t->actions & (unsigned)PUBLISH_INSERT << action) == 0) {
         return NULL;

@@ -413,8 +413,8 @@ static struct status *compare_position(struct fiber *f, struct exec *x, struct s
     if (now.last == then->last && is_called == (then->called != 0)) {
         return NULL;
     }
-    bool is_hidden = status_consume(acl_need_on(actor_in(env, env->role), ACL_SEQUENCE,
-                                                (uint32_t)q->id, RIGHT_SELECT | RIGHT_USAGE));
+    bool is_hidden = status_consume(
+        acl_need_on(env_reader(env), ACL_SEQUENCE, (uint32_t)q->id, RIGHT_SELECT | RIGHT_USAGE));
     const char *texts[] = {"sequence position",
                            arena_printf(a, "%s.%s",
                                         quote_name(a, schema_name(env->catalog, q->schema_id)),

@@ -154,7 +154,7 @@ struct status *origin_open(struct fiber *f, struct exec *x, struct origin *out)
 {
     const struct plan_env *env = &x->env;
     TRY(origin_confirm(f, env, &out->created_at));
-    TRY(acl_need_owner(actor_in(env, env->role),
+    TRY(acl_need_owner(env_reader(env),
                        acl_of(env->catalog, env->database_id, ACL_DATABASE, env->database_id)));
     Sherd__V1__MetaPastRequest q = SHERD__V1__META_PAST_REQUEST__INIT;
     q.origin_of = env->database_id;

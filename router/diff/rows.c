@@ -70,7 +70,7 @@ struct changes {
 static struct status *may_select(const struct plan_env *env, const struct catalog *c,
                                  const Sherd__V1__TableDesc *t)
 {
-    struct actor user = {c, env->database_id, actor_in(env, env->role).role};
+    struct actor user = {c, env->database_id, env_reader(env).role};
     struct acl_object table = acl_of_table(c, t);
     TRY(acl_need_on(user, ACL_SCHEMA, t->schema_id, RIGHT_USAGE));
     TRY(direct_read_of_past(env->session, t));

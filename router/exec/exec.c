@@ -68,7 +68,7 @@ static int64_t run_clock(void *ctx)
 
 struct status *run_create(struct fiber *f, const struct plan *p, struct exec *x, struct run **out)
 {
-    if (p->q->rights != NULL && p->q->rights->is_internal) {
+    if (p->q->rights != x->checked_rights) {
         TRY(rights_check(p->q->rights, x->env.catalog));
     }
     const struct query *q = p->q;

@@ -35,7 +35,7 @@ FILL(sherd_branches)
         has_sizes |= system_rows_keep(rows, m.table->ncols - i);
     }
     TRY(meta_refresh(f, r->meta));
-    struct branch_tree tree = branch_tree_for(r, actor_in(&x->env, x->env.role), m.a);
+    struct branch_tree tree = branch_tree_for(r, env_reader(&x->env), m.a);
     for (int i = 0; i < tree.n; i++) {
         struct branch_space space = {0};
         if (has_sizes) {

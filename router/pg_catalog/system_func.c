@@ -164,9 +164,9 @@ static struct status *to_regclass(struct call *q, bool must_exist)
         return status_sql(NOT_FOUND, "42P01", "relation \"%s\" does not exist", name);
     }
     const struct plan_env *env = &q->x->env;
-    if (must_exist && r.sequence != NULL && env->role != 0 &&
+    if (must_exist && r.sequence != NULL && env_checks_tables(env) &&
         r.sequence->schema_id != env->temp_schema) { /* as in nextval(text) */
-        TRY(acl_need_on(actor_in(env, env->role), ACL_SCHEMA, r.sequence->schema_id, RIGHT_USAGE));
+        TRY(acl_need_on(env_reader(env), ACL_SCHEMA, r.sequence->schema_id, RIGHT_USAGE));
     }
     *q->out = oid != 0 ? datum_int(oid) : DATUM_NULL;
     return NULL;

@@ -207,7 +207,7 @@ struct status *privilege_function(struct exec *x, const struct func_def *fn,
                  {"_database_", ACL_DATABASE},    {"_type_", ACL_TYPE},
                  {"_function_", ACL_FUNCTION},    {"_language_", ACL_LANGUAGE},
                  {"_tablespace_", ACL_TABLESPACE}};
-    struct asking q = {x, fn, args, actor_in(&x->env, x->env.role), 0};
+    struct asking q = {x, fn, args, env_reader(&x->env), 0};
     uint32_t kind = 0;
     *out = DATUM_NULL;
     if (strcmp(fn->name, "has_parameter_privilege") == 0) {

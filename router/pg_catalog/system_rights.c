@@ -39,12 +39,12 @@ void put_acl(struct row_maker *m, uint32_t kind, uint32_t object, uint32_t sub)
 
 static struct actor user_of(const struct row_maker *m)
 {
-    return actor_in(&m->x->env, m->x->env.role);
+    return env_reader(&m->x->env);
 }
 
 bool relation_is_listed(const struct row_maker *m, const Sherd__V1__TableDesc *t, uint32_t attnum)
 {
-    if (m->x->env.role == 0) {
+    if (!env_checks_tables(&m->x->env)) {
         return true;
     }
     struct acl_object o = acl_of_table(m->c, t);

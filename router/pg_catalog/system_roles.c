@@ -216,7 +216,7 @@ FILL(pg_db_role_setting)
 
 static bool is_enabled(const struct row_maker *m, const Sherd__V1__RoleDesc *r)
 {
-    return actor_is(actor_in(&m->x->env, m->x->env.role), r->oid, MEMBER_INHERITS);
+    return actor_is(env_reader(&m->x->env), r->oid, MEMBER_INHERITS);
 }
 
 FILL_BY_ROLE(info_enabled_roles)

@@ -123,8 +123,8 @@ static void standard_row(struct row_maker *m, const Sherd__V1__TableDesc *t, siz
     const Sherd__V1__TriggerDesc *trigger = t->triggers[index];
     const Sherd__V1__DatabaseDesc *db = catalog_database_by_id(m->c, m->db);
     struct acl_object table = acl_of_table(m->c, t);
-    bool is_owner = m->x->env.role == 0 ||
-                    actor_is(actor_in(&m->x->env, m->x->env.role), table.owner, MEMBER_INHERITS);
+    bool is_owner = !env_checks_tables(&m->x->env) ||
+                    actor_is(env_reader(&m->x->env), table.owner, MEMBER_INHERITS);
     put_text(m, db != NULL ? db->name : NULL);
     put_text(m, schema_name(m->c, t->schema_id));
     put_text(m, trigger->name);

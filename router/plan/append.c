@@ -68,10 +68,9 @@ static struct status *append_new(struct planner *p, const struct rel *table, str
     } else {
         query_depends_on_family(p->q, p->env->catalog, t);
     }
-    struct routine_right *before = waiver_begin(p->env);
-    struct status *made = partition_tree_make(p->f, p->env, p->a, t, &x->tree);
-    waiver_end(p->env, before, WAIVE_ALL); /* The keys only serve to find stored rows. */
-    TRY(made);
+    struct call_mark before = calls_mark(p->env);
+    TRY(partition_tree_make(p->f, p->env, p->a, t, &x->tree));
+    calls_exempt(p->env, before, EXEMPT_STORED_VALUES); /* The keys only find stored rows. */
     x->inputs = ARENA_ARRAY(p->a, struct append_input, x->tree->nleaves + 1);
     x->prunes = ARENA_ARRAY(p->a, struct key_cond *, x->tree->nlevels);
     n->rows = 1;

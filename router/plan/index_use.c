@@ -54,11 +54,10 @@ const struct expr *index_expr(struct planner *p, const struct rel *table, const 
     struct plan_env env = *p->env;
     /* It is only compared with the statement's expressions. Constants are folded as the owner. */
     uint32_t owner = role_of_owner(env.catalog, table->table->owner);
-    env.role = 0;
-    env.caller = owner != ROLE_FIRST ? owner : 0;
-    struct routine_right *before = waiver_begin(&env);
+    env.authority = authority_exempt(authority_of_owner(owner), EXEMPT_DEFINITION);
+    struct call_mark before = calls_mark(&env);
     struct status *st = analyze_table_pattern(p->f, &env, table->table, sql, p->a, &e);
-    waiver_end(&env, before, WAIVE_ALL);
+    calls_exempt(&env, before, EXEMPT_NOT_EVALUATED);
     if (!status_consume(st)) {
         struct to_vars t = {.a = p->a, .table = table};
         e = expr_map(p->a, e, column_to_var, &t);

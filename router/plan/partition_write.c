@@ -54,10 +54,11 @@ struct status *table_write_family(struct fiber *f, const struct plan_env *env, s
 {
     const char *sql;
     TRY(partition_constraint(env, a, w->table, &sql));
-    struct routine_right *before = waiver_begin(env);
-    struct status *st = sql != NULL ? analyze_table_expr(f, env, w->table, sql, a, &w->bound) : NULL;
-    waiver_end(env, before, w->root != NULL ? WAIVE_ALL : WAIVE_NOTHING); /* The root notes the keys. */
-    TRY(st);
+    struct call_mark before = calls_mark(env);
+    TRY(sql != NULL ? analyze_table_expr(f, env, w->table, sql, a, &w->bound) : NULL);
+    if (w->root != NULL) { /* The root notes the keys. */
+        calls_exempt(env, before, EXEMPT_STORED_VALUES);
+    }
     if (!table_is_partitioned(w->table)) {
         return NULL;
     }

@@ -2,6 +2,7 @@
 #include "peek.h"
 
 #include "analyze/analyze_limits.h"
+#include "catalog/permitted.h"
 #include "estimate.h"
 
 /* The session functions that only read the session's own memory. */
@@ -83,7 +84,7 @@ static bool compute(struct planner *p, const struct expr *e, struct datum *out)
                            .stmt_now_us = io.now_us,
                            .session_call = ask_session,
                            .ctx = (void *)(uintptr_t)p->env};
-    bool is_known = !status_consume(expr_eval_const(&ctx, e, out));
+    bool is_known = !status_consume(expr_compute(p->env, &ctx, e, out));
     if (is_known && !out->is_null) {
         *out = datum_copy(p->estimates->a, e->type, out);
     }

@@ -391,7 +391,7 @@ static struct plan *plan_new(const struct plan_env *env)
     p->controls_key = env->controls.key;
     p->old_snapshot = env->old_snapshot;
     p->is_legacy_text = env->is_legacy_text;
-    p->q->role = env->role;
+    p->q->by = env->authority;
     p->q->refuses_policies = env->refuses_policies;
     return p;
 }
@@ -444,6 +444,7 @@ static struct status *plan_node(struct fiber *f, const struct plan_env *session_
                                 const type_oid *types, int nparams, const struct datum *values,
                                 bool is_cursor, struct findings known, struct plan **out)
 {
+    TRY(env_need_authority(session_env));
     struct plan *p = plan_new(session_env);
     p->outline_refusal =
         known.outline_refusal != NULL ? arena_strdup(p->arena, known.outline_refusal) : NULL;

@@ -4,7 +4,8 @@
 
 bool plan_is_for_role(const struct plan *p, const struct plan_env *env)
 {
-    return p->q->role == env->role && p->q->refuses_policies == env->refuses_policies &&
+    return authority_key(p->q->by) == authority_key(env->authority) &&
+           p->q->refuses_policies == env->refuses_policies &&
            p->is_replica == env->is_replica && p->controls_key == env->controls.key &&
            p->is_legacy_text == env->is_legacy_text && p->avoids_inlining == env->avoids_inlining &&
            p->avoids_pushdown == env->avoids_pushdown && p->avoids_indexes == env->avoids_indexes &&

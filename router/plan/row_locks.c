@@ -202,10 +202,9 @@ static struct status *need_keys(struct planner *p, struct rel *lock, struct row_
         add_primary_key(p, lock, l->rel, l->table, NULL);
         return NULL;
     }
-    struct routine_right *before = waiver_begin(p->env);
-    struct status *made = partition_tree_make(p->f, p->env, p->a, l->table, &l->tree);
-    waiver_end(p->env, before, WAIVE_ALL); /* The keys only serve to find stored rows. */
-    TRY(made);
+    struct call_mark before = calls_mark(p->env);
+    TRY(partition_tree_make(p->f, p->env, p->a, l->table, &l->tree));
+    calls_exempt(p->env, before, EXEMPT_STORED_VALUES); /* The keys only find stored rows. */
     add_key(p, lock, l->rel->col_vars[l->tree->tableoid]);
     for (int i = 0; i < l->tree->nleaves; i++) {
         const struct partition *leaf = l->tree->leaves[i];

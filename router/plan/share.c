@@ -12,6 +12,7 @@
 #include "analyze/rel_facts.h"
 #include "analyze/rights.h"
 #include "base/scoped.h"
+#include "catalog/permitted.h"
 #include "key_value.h"
 #include "peek.h"
 #include "search.h"
@@ -471,7 +472,8 @@ static struct expr *as_first_column(void *arena, const struct expr *e)
 }
 
 /* If not all values fit into `bytes`, the most common ones and evenly spaced bounds are tried. */
-static double by_trying(const struct column_stats *c, struct expr *cond, double bytes)
+static double by_trying(struct planner *p, const struct column_stats *c, struct expr *cond,
+                        double bytes)
 {
     double part = fmin(bytes / ((c->ncommon + c->nbounds) * (c->stored->width + 1.0)), 1);
     if (part == 0) {
@@ -487,8 +489,9 @@ static double by_trying(const struct column_stats *c, struct expr *cond, double 
     }
     b->cols[0][n] = DATUM_NULL;
     b->nrows = n + 1;
-    if (status_consume(expr_filter(&(struct eval_ctx){.arena = a},
-                                   expr_map(a, cond, as_first_column, a), b, passed, &npassed))) {
+    const struct permitted *test = NULL;
+    if (status_consume(expr_permit(p->env, expr_map(a, cond, as_first_column, a), &test)) ||
+        status_consume(permitted_filter(&(struct eval_ctx){.arena = a}, test, b, passed, &npassed))) {
         return ONE_END; /* the scan tells the error, if it meets that row */
     }
     double each = c->others / (nbounds + 0.5),
@@ -514,7 +517,7 @@ static double of_column(const struct asking *k, const struct on_column *x)
     } else if (x->has_blind_low || x->has_blind_high) {
         share *= ONE_END;
     }
-    share *= x->tried != NULL ? by_trying(x->c, x->tried, k->p->estimates->trial_bytes) : 1;
+    share *= x->tried != NULL ? by_trying(k->p, x->c, x->tried, k->p->estimates->trial_bytes) : 1;
     return share * x->rest;
 }
 

@@ -2,6 +2,7 @@
 #include "share_groups.h"
 
 #include "base/scoped.h"
+#include "catalog/permitted.h"
 
 enum { EXPRS_MAX = 64 }; /* that are looked at */
 
@@ -175,8 +176,10 @@ double group_try(struct planner *p, const struct group_stats *g, struct expr *co
     SCOPED_ARENA(a);
     int npassed = 0, *passed = ARENA_ARRAY(a, int, g->values->nrows + 1);
     cond = expr_map(a, cond, as_group_column, &(struct trial){p->q, g, a});
-    if (g->values->nrows == 0 || status_consume(expr_filter(&(struct eval_ctx){.arena = a}, cond,
-                                                            g->values, passed, &npassed))) {
+    const struct permitted *test = NULL;
+    struct eval_ctx eval = {.arena = a};
+    if (g->values->nrows == 0 || status_consume(expr_permit(p->env, cond, &test)) ||
+        status_consume(permitted_filter(&eval, test, g->values, passed, &npassed))) {
         return guess; /* The scan reports the error, if it meets that row. */
     }
     double common = 0, seen = 0, sampled = g->values->nrows - g->ncommon;

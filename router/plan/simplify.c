@@ -4,6 +4,7 @@
 #include "analyze/analyze_limits.h"
 #include "analyze/rel_facts.h"
 #include "analyze/rights.h"
+#include "catalog/permitted.h"
 #include "estimate.h"
 #include "sql/null_call.h"
 
@@ -58,7 +59,7 @@ static struct expr *folded(struct planner *p, struct expr *e)
     struct arena *small = arena_create(FOLDED_BYTES_MAX);
     struct eval_ctx eval = {.arena = small, .io = p->env->io};
     struct datum value;
-    if (!status_consume(expr_eval_const(&eval, e, &value)) && is_small(e->type, &value)) {
+    if (!status_consume(expr_compute(p->env, &eval, e, &value)) && is_small(e->type, &value)) {
         e = const_for(p, e, value);
     }
     arena_destroy(small);

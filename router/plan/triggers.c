@@ -63,7 +63,7 @@ static struct status *find_set_columns(struct fiber *f, const struct plan_env *e
             struct set_search search = {is_set, has_before};
             struct expr *e = NULL;
             struct plan_env system = *env;
-            execute_waive(&system); /* Only its columns are of interest. */
+            system.authority = authority_of_system(EXEMPT_NOT_EVALUATED);
             TRY(analyze_table_expr(f, &system, t, c->generated_sql, a, &e));
             expr_vars(e, see_column, &search);
             is_set[i] |= search.is_found;

@@ -219,20 +219,21 @@ static struct status *derived_expr(struct fiber *f, const struct plan_env *env, 
                                    const Sherd__V1__TableDesc *t, const struct dml *d, const char *sql,
                                    uint32_t ordinal, struct expr **out)
 {
-    struct routine_right *before = waiver_begin(env);
-    struct status *st = sql != NULL ? inspect_table_expr(f, env, t, sql, a, out)
-                                    : inspect_index_value(f, env, t, ordinal, a, out);
+    struct call_mark before = calls_mark(env);
+    TRY(sql != NULL ? inspect_table_expr(f, env, t, sql, a, out)
+                    : inspect_index_value(f, env, t, ordinal, a, out));
     /* Replacing a function of an index rebuilds the index, so there it repeats its calls too. */
-    enum waiver repeated = sql == NULL || key_table(env->catalog, t, sql) != NULL ? WAIVE_ALL : WAIVE_REPEATED;
-    waiver_end(env, before, st == NULL && keeps_inputs(d, t, *out) ? repeated : WAIVE_NOTHING);
-    TRY(st);
-    if (repeated == WAIVE_ALL && env_caller(env) != 0 && d != NULL && expr_calls_routine(*out) &&
+    bool is_key = sql == NULL || key_table(env->catalog, t, sql) != NULL;
+    if (keeps_inputs(d, t, *out)) {
+        calls_exempt(env, before, is_key ? EXEMPT_STORED_VALUES : EXEMPT_UNCHANGED_VALUES);
+    }
+    if (is_key && !authority_is_super(env->authority) && d != NULL && expr_calls_routine(*out) &&
         (d->tag == PLAN_DELETE || keeps_inputs(d, t, *out))) {
-        struct plan_env system = *env;
-        execute_waive(&system); /* The bodies of its functions repeat their calls as well. */
+        struct plan_env system = *env; /* The bodies of its functions repeat their calls as well. */
+        system.authority = authority_of_system(EXEMPT_STORED_VALUES);
         return derived_expr(f, &system, a, t, d, sql, ordinal, out);
     }
-    return env->routines == NULL ? execute_check(env, *out) : NULL;
+    return expr_permit_analyzed(env, *out, NULL);
 }
 
 /* A condition that is true, or an error of the domain. */
@@ -346,10 +347,11 @@ struct status *table_write_make(struct fiber *f, const struct plan_env *env, str
         /* A value that stays may be older than a constraint that is NOT VALID. */
         if (!c->dropped && c->domain != 0 &&
             (touches(d, t, 1, &c->ordinal) || !domain_has_unvalidated_check(env->catalog, c->domain))) {
-            struct routine_right *before = waiver_begin(env);
-            struct status *st = check_domain(f, env, a, c, w);
-            waiver_end(env, before, touches(d, t, 1, &c->ordinal) ? WAIVE_NOTHING : WAIVE_REPEATED);
-            TRY(st);
+            struct call_mark before = calls_mark(env);
+            TRY(check_domain(f, env, a, c, w));
+            if (!touches(d, t, 1, &c->ordinal)) {
+                calls_exempt(env, before, EXEMPT_UNCHANGED_VALUES);
+            }
         }
     }
     for (size_t i = 0; i < t->n_constraints; i++) {
@@ -752,11 +754,11 @@ struct status *plan_write_make(struct planner *p, struct dml *d, struct pnode *i
     w->dml = d;
     w->input = input;
     bool is_merge = d->tag == PLAN_MERGE;
-    struct routine_right *before = waiver_begin(p->env);
-    struct status *made = table_write_make(p->f, p->env, p->a, d->table, is_insert || is_merge ? NULL : d, &w->t);
-    /* DELETE evaluates only the expressions of indexes, to find the entries. */
-    waiver_end(p->env, before, d->tag == PLAN_DELETE ? WAIVE_ALL : WAIVE_NOTHING);
-    TRY(made);
+    struct call_mark before = calls_mark(p->env);
+    TRY(table_write_make(p->f, p->env, p->a, d->table, is_insert || is_merge ? NULL : d, &w->t));
+    if (d->tag == PLAN_DELETE) { /* It evaluates only the expressions of indexes, to find the entries. */
+        calls_exempt(p->env, before, EXEMPT_STORED_VALUES);
+    }
     warn_of_old_rules(p, &w->t);
     warn_of_partition_keys(p, d->table);
     if (is_insert && d->conflict != CONFLICT_UPDATE) {

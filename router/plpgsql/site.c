@@ -8,6 +8,7 @@
 #include "analyze/expr/record.h"
 #include "analyze/expr/row_address.h"
 #include "base/mem.h"
+#include "catalog/acl.h"
 #include "plan/simplify.h"
 #include "router/trigger.h"
 #include "session/routine/rewrite_inserts.h"
@@ -28,7 +29,7 @@ void pl_context_of(const struct plan_env *env, struct pl_context *out)
         .io_key = type_io_key(env->io),
         .old_snapshot = env->old_snapshot,
         .controls_key = env->controls.key,
-        .role = env->role,
+        .role = env_user(env).role,
         .flags = (uint32_t)(env->refuses_policies | env->is_replica << 2 |
                             env->is_legacy_text << 3 | env->avoids_inlining << 4 |
                             env->has_new_functions << 5 | env->hides_own_indexes << 6 |

@@ -223,25 +223,9 @@ struct ddl {
     struct parsed *parsed;
     int i;
     const char *tag;
-    const struct event_trigger_data *event; /* whose function runs the statement; or NULL */
     struct outside_effect effect;
     enum statement_outcome outcome; /* of the last try, if the statement is alone */
 };
-
-static bool is_refresh(const struct ddl *d)
-{
-    const PgQuery__Node *n = parsed_node(d->parsed, d->i);
-    return n->node_case == PG_QUERY__NODE__NODE_REFRESH_MAT_VIEW_STMT;
-}
-
-/* Whether it may run code as the owner of its relation: see restricted.h. */
-static bool runs_owners_code(const struct session *s, const struct ddl *d)
-{
-    PgQuery__Node__NodeCase kind = ((const PgQuery__Node *)parsed_node(d->parsed, d->i))->node_case;
-    return is_refresh(d) || ((kind == PG_QUERY__NODE__NODE_INDEX_STMT ||
-                              kind == PG_QUERY__NODE__NODE_ALTER_TABLE_STMT) &&
-                             database_is_fenced(s->router, s->database_id));
-}
 
 struct status *execute_schema_change(struct fiber *f, struct session *s, const struct parsed *p,
                                      int i, bool is_alone, const char **out_tag)
@@ -292,14 +276,10 @@ static struct status *ddl_step(struct fiber *f, struct attempt *a)
         TRY(site_need_writable(s->router, ddl_tag(d->parsed, d->i)));
     }
     TRY(ddl_is_read_only(d->parsed, d->i) ? NULL : session_may_write(s, ddl_tag(d->parsed, d->i)));
-    int settings = s->undo_count;
     if (a->is_alone) {
         schema_set_outside_effect(session_schema(s), &d->effect);
     }
     TRY(execute_schema_change(f, s, d->parsed, d->i, a->is_alone, &d->tag));
-    if (runs_owners_code(s, d)) {
-        settings_undo_to(s, settings);
-    }
     if (!a->is_alone) {
         return NULL;
     }
@@ -308,17 +288,6 @@ static struct status *ddl_step(struct fiber *f, struct attempt *a)
         d->outcome = st == NULL ? STATEMENT_COMMITTED : STATEMENT_IN_DOUBT;
     }
     return st;
-}
-
-bool session_is_restricted(const struct session *s)
-{
-    for (struct attempt *a = s->attempt; a != NULL && s->identity.deputy != 0; a = a->outer) {
-        const struct ddl *d = a->step == ddl_step ? CONTAINER_OF(a, struct ddl, run) : NULL;
-        if (d != NULL && runs_owners_code(s, d) && d->event == s->event_trigger) {
-            return true;
-        }
-    }
-    return internal_is_restricted(s);
 }
 
 static struct status *run_ddl(struct fiber *f, struct session *s, struct parsed *p, int i,
@@ -339,8 +308,7 @@ static struct status *run_ddl(struct fiber *f, struct session *s, struct parsed 
                             .is_schema_change = true},
                     .parsed = p,
                     .i = i,
-                    .tag = "",
-                    .event = s->event_trigger};
+                    .tag = ""};
     struct status *st = again_run(f, &d.run);
     struct status *warning =
         d.effect.state != NULL ? d.effect.end(f, d.effect.state, d.outcome) : NULL;

@@ -19,7 +19,6 @@
 
 #define RIGHTS_LEASE_MS 20
 #define BOUND '\x1f' /* begins a value of identity_bind(), before the oid, a space and the name */
-#define ROLE_GONE (UINT32_MAX - 1) /* dropped while the session acts as it */
 
 struct status *identity_may_connect(const struct catalog *c, const Sherd__V1__RoleDesc *role,
                                     const Sherd__V1__DatabaseDesc *db)
@@ -129,7 +128,7 @@ const char *identity_present_name(struct session *s, struct arena *a,
     return r != NULL ? arena_strdup(a, r->name) : value;
 }
 
-/* The role that one of the two settings means. A forwarded session has only names. */
+/* The role that one of the two settings means. Release 0.11 forwards sessions with only the names. */
 static const Sherd__V1__RoleDesc *role_set(struct session *s, const struct catalog *c,
                                            const char *setting)
 {
@@ -144,21 +143,16 @@ static const Sherd__V1__RoleDesc *role_set(struct session *s, const struct catal
 const char *identity_session_user(struct session *s, const struct catalog *c)
 {
     const Sherd__V1__RoleDesc *r = role_set(s, c, "session_authorization");
-    return r != NULL ? r->name : session_setting(s, "session_authorization");
+    return r != NULL ? r->name : "";
 }
 
-bool identity_is_renamed(struct session *s)
+bool identity_has_set_role(const struct session *s)
 {
-    SCOPED_CATALOG(c, s->router);
-    bool is = false;
-    for (const struct session_setting *v = s->settings; v != NULL && !is; v = v->hh.next) {
-        if (is_bound(v, v->value)) {
-            const Sherd__V1__RoleDesc *r = bound_role(c, v->value);
-            is = r == NULL || r->name[0] == BOUND ||
-                 strcmp(r->name, identity_unbound(v, v->value)) != 0;
-        }
+    bool has = false;
+    for (const struct session_setting *v = s->settings; v != NULL && !has; v = v->hh.next) {
+        has = is_bound(v, v->value);
     }
-    return is;
+    return has;
 }
 
 /* Whether the setting may name the role. Asked anew with each catalog, so that a membership that
@@ -174,6 +168,18 @@ static bool may_be(struct session *s, const struct catalog *c, bool is_set_role,
            actor_is((struct actor){c, s->database_id, user->oid}, role, MEMBER_SETS);
 }
 
+struct authority identity_resolve(struct session *s, const struct catalog *c, struct authority a)
+{
+    if (authority_switch(a) != SWITCH_NONE) {
+        const Sherd__V1__RoleDesc *r = catalog_role_by_id(c, authority_switched_role(a));
+        return authority_resolved(a, authority_switched_role(a), r == NULL, role_is_super(r));
+    }
+    bool is_set_role = strcmp(session_setting(s, "role"), "none") != 0;
+    const Sherd__V1__RoleDesc *r = role_set(s, c, is_set_role ? "role" : "session_authorization");
+    bool is_lost = r == NULL || !may_be(s, c, is_set_role, r->oid);
+    return authority_resolved(a, is_lost ? ROLE_GONE : r->oid, is_lost, role_is_super(r));
+}
+
 const struct session_identity *identity_of(struct session *s, const struct catalog *c)
 {
     struct session_identity *id = &s->identity;
@@ -181,17 +187,13 @@ const struct session_identity *identity_of(struct session *s, const struct catal
         !catalog_is_overlay(id->revision)) {
         return id;
     }
-    bool is_set_role = strcmp(session_setting(s, "role"), "none") != 0;
-    const char *name = is_set_role ? "role" : "session_authorization";
-    const Sherd__V1__RoleDesc *r =
-        id->deputy != 0 ? catalog_role_by_id(c, id->deputy) : role_set(s, c, name);
-    bool is_lost = r == NULL || (id->deputy == 0 && !may_be(s, c, is_set_role, r->oid));
-    id->role = is_lost ? ROLE_GONE : role_is_super(r) ? 0 : r->oid;
-    snprintf(id->name, sizeof(id->name), "%s", is_lost ? "" : r->name);
+    id->authority = identity_resolve(s, c, id->authority);
+    uint32_t role = authority_role(id->authority);
+    snprintf(id->name, sizeof(id->name), "%s", role_name(c, role));
     const Sherd__V1__RoleDesc *user = role_set(s, c, "session_authorization");
     snprintf(id->user_name, sizeof(id->user_name), "%s", user != NULL ? user->name : "");
     id->refuses_policies = strcmp(session_setting(s, "row_security"), "off") == 0;
-    id->current = is_lost ? id->login : r->oid;
+    id->current = role == ROLE_GONE ? id->login : role;
     id->drawn = 0;
     id->revision = catalog_revision(c);
     return id;
@@ -199,16 +201,47 @@ const struct session_identity *identity_of(struct session *s, const struct catal
 
 struct actor identity_actor(struct session *s, const struct catalog *c)
 {
-    uint32_t role = identity_of(s, c)->role;
-    return (struct actor){c, s->database_id, role != 0 ? role : ROLE_FIRST};
+    return actor_of(c, s->database_id, identity_authority(s, c));
 }
 
-uint32_t identity_act_as(struct session *s, uint32_t role)
+void identity_refresh(struct session *s)
 {
-    uint32_t before = s->identity.deputy;
-    s->identity.deputy = role;
+    struct catalog *c = session_catalog(s);
+    struct plan_env env;
+    session_env(s, c, &env);
+    catalog_unref(c);
+}
+
+static void become(struct session *s, struct authority a)
+{
+    s->identity.authority = a;
     s->search_path_revision = s->identity.revision = 0;
-    return before;
+    identity_refresh(s);
+}
+
+static void switch_back(struct role_scope *scope)
+{
+    become(scope->session, scope->outer);
+}
+
+static void undo_and_switch_back(struct role_scope *scope)
+{
+    settings_undo_to(scope->session, authority_settings_level(scope->session->identity.authority));
+    switch_back(scope);
+}
+
+void identity_switch(struct session *s, uint32_t role, enum role_switch how,
+                     struct role_scope *scope)
+{
+    ASSERT(how != SWITCH_NONE);
+    *scope = (struct role_scope){how == SWITCH_RESTRICTED ? undo_and_switch_back : switch_back, s,
+                                 s->identity.authority};
+    become(s, authority_switched(scope->outer, role, how, s->undo_count));
+}
+
+bool identity_is_switched(const struct session *s)
+{
+    return authority_switch(s->identity.authority) != SWITCH_NONE;
 }
 
 bool identity_is(struct session *s, uint32_t role, enum membership how)
@@ -222,7 +255,7 @@ bool identity_is(struct session *s, uint32_t role, enum membership how)
 bool identity_is_super(struct session *s)
 {
     struct catalog *c = session_catalog(s);
-    bool is = identity_of(s, c)->role == 0;
+    bool is = authority_is_super(identity_authority(s, c));
     catalog_unref(c);
     return is;
 }
@@ -286,7 +319,7 @@ static struct status *judge(struct fiber *f, struct session *s, judge_fn fn, con
 
 struct status *identity_judge(struct session *s, judge_fn fn, const void *what)
 {
-    if (s->identity.role == 0 && s->identity.revision != 0) {
+    if (authority_is_super(s->identity.authority) && s->identity.revision != 0) {
         return check_own_changes(s);
     }
     TRY(renew(fiber_current(), s->router));
@@ -314,13 +347,20 @@ static struct status *judge_becoming(struct session *s, const struct catalog *c,
 struct status *identity_may_become(struct session *s, const char *setting, const char *value)
 {
     struct becoming b = {strcmp(setting, "role") == 0, value};
-    if (s->identity.deputy != 0) {
+    if (identity_is_switched(s)) {
         return status_sql(DENIED, "42501",
                           "cannot set parameter \"%s\" within security-%s", setting,
                           session_is_restricted(s) ? "restricted operation" : "definer function");
     }
-    if (value == NULL || strcmp(value, b.is_set_role ? "none" : s->user) == 0) {
+    if (value == NULL || (b.is_set_role && strcmp(value, "none") == 0)) {
         return NULL;
+    }
+    if (!b.is_set_role && strcmp(value, s->user) == 0) {
+        SCOPED_CATALOG(c, s->router);
+        const Sherd__V1__RoleDesc *r = role_called(s, c, value);
+        if (r == NULL || r->oid == s->identity.login) {
+            return NULL;
+        }
     }
     TRY(renew(fiber_current(), s->router));
     return judge(fiber_current(), s, judge_becoming, &b);
@@ -332,7 +372,7 @@ static struct status *judge_plan(struct session *s, const struct catalog *c, con
     if (session_is_sealed(s)) {
         return sealed_check_rights(s, what, c);
     }
-    return identity_of(s, c)->role == ROLE_GONE && r->role != ROLE_GONE
+    return identity_actor(s, c).role == ROLE_GONE && authority_role(r->by) != ROLE_GONE
                ? status_sql(DENIED, "42501", "permission denied: the session has lost its role")
                : rights_check(plan_rights(what), c);
 }
@@ -429,9 +469,9 @@ void identity_censor(const struct session *s, struct status *st)
     }
 }
 
-uint32_t identity_role(struct session *s, const struct catalog *c)
+struct authority identity_authority(struct session *s, const struct catalog *c)
 {
-    return identity_of(s, c)->role;
+    return identity_of(s, c)->authority;
 }
 
 uint32_t identity_current(const struct session *s)

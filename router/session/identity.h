@@ -24,9 +24,8 @@ struct setting_def;
 
 struct session_identity {
     uint32_t login;       /* oid of who has logged in */
-    uint32_t deputy;      /* oid of whom the running statement acts as instead; or 0 */
-    uint64_t revision;    /* of the catalog that the next ones were read from; 0: to be read */
-    uint32_t role;        /* as in struct plan_env */
+    struct authority authority; /* identity_switch() changes it, and identity_of() resolves it */
+    uint64_t revision;    /* of the catalog that it and the next ones were read from; 0: to be read */
     uint32_t current;     /* oid of current_user */
     char name[64];        /* current_user */
     uint64_t reload_at;   /* revision from which on stored settings are to be read again; or 0 */
@@ -46,7 +45,9 @@ void identity_begin(struct session *s, const struct catalog *c, const Sherd__V1_
 /* After pg_reload_conf(): takes them anew, if it is between two transactions. */
 void identity_reload(struct session *s);
 const struct session_identity *identity_of(struct session *s, const struct catalog *c);
-uint32_t identity_role(struct session *s, const struct catalog *c); /* as in plan_env.role */
+struct authority identity_authority(struct session *s, const struct catalog *c);
+/* What an authority of this session means in a catalog. A zeroed one stands for the session's own role. */
+struct authority identity_resolve(struct session *s, const struct catalog *c, struct authority a);
 /* The settings `role` and `session_authorization` store the role's oid with its name, so that each saved
  * value goes on meaning that role. This takes a checked value of any setting, and returns what to store. */
 char *identity_bind(struct session *s, const struct setting_def *d, char *value);
@@ -55,17 +56,22 @@ const char *identity_unbound(const struct session_setting *v, const char *value)
 /* The same, but with a role's present name. If the role is gone, the result names none. */
 const char *identity_present_name(struct session *s, struct arena *a,
                                   const struct session_setting *v, const char *value);
-/* The present name of session_user. */
+/* The present name of session_user; empty if that role is gone. */
 const char *identity_session_user(struct session *s, const struct catalog *c);
-/* Whether a setting may name its role by a former name, which another node would not understand. */
-bool identity_is_renamed(struct session *s);
+/* Whether a setting has a value of identity_bind(). */
+bool identity_has_set_role(const struct session *s);
 uint32_t identity_login(const struct session *s);
 uint32_t identity_current(const struct session *s); /* as identity_of() has last found it */
 /* The transaction revokes privileges: see identity_after_commit(). */
 void identity_revokes(struct session *s);
 struct actor identity_actor(struct session *s, const struct catalog *c);
-/* For work that is another's whoever asks. It lasts until this is called with what it returns. */
-uint32_t identity_act_as(struct session *s, uint32_t role);
+/* The only way to run code as another role. It lasts until the scope (SCOPED_ROLE) ends, which restores
+ * the role and, after SWITCH_RESTRICTED, the settings. */
+void identity_switch(struct session *s, uint32_t role, enum role_switch how,
+                     struct role_scope *scope);
+bool identity_is_switched(const struct session *s);
+/* The running statements have pointers to the session's name and search path. This updates both. */
+void identity_refresh(struct session *s);
 /* By the session's catalog. */
 bool identity_is(struct session *s, uint32_t role, enum membership how);
 bool identity_is_super(struct session *s);

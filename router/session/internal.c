@@ -2,6 +2,7 @@
 #include "internal.h"
 
 #include "identity.h"
+#include "session/routine/restricted.h"
 #include "session/routine/routine_frame.h"
 #include "session/settings/setting_rows.h"
 #include "unattended.h"
@@ -21,9 +22,7 @@ struct internal {
     struct session *session;
     bool is_fixed;
     char purpose[96];
-    bool is_restricted;
     struct catalog *catalog; /* of internal_see_catalog(), or NULL */
-    int settings;            /* session.undo_count when internal_act_as() has restricted it */
     char tag[64];
     struct sink sink;
     /* Of the statement that is running: */
@@ -243,15 +242,9 @@ static struct status *run_statement(struct fiber *f, void *arg)
 static struct status *run_statement_as_role(struct fiber *f, void *arg)
 {
     struct internal *in = arg;
-    struct session *s = in->session;
-    int settings = s->undo_count;
-    uint32_t deputy = identity_act_as(s, in->statement.role);
-    in->is_restricted = true;
-    struct status *st = run_statement(f, in);
-    settings_undo_to(s, settings);
-    in->is_restricted = false;
-    (void)identity_act_as(s, deputy);
-    return st;
+    SCOPED_ROLE(role);
+    identity_switch(in->session, in->statement.role, SWITCH_RESTRICTED, &role);
+    return run_statement(f, in);
 }
 
 bool internal_is_at_own_statement(const struct session *s)
@@ -353,36 +346,26 @@ static const char *trigger_path(const struct session *s, const struct catalog *c
                         quote_name(a, schema));
 }
 
-/* The running statements have pointers to the session's name and search path. */
-static void renew_identity(struct session *s, struct catalog *c)
-{
-    struct plan_env env;
-    session_env(s, c, &env);
-}
-
 static struct status *run_trigger_as(struct fiber *f, struct session *s, struct routine_call *call,
                                      struct catalog *c, uint32_t role)
 {
     SCOPED_ARENA(a);
-    struct internal *in = internal_of(s);
     struct saved_settings *saved = NULL;
     TRY(settings_push(s, a, trigger_path(s, c, role, call->trigger->schema, a), &saved));
-    bool was_restricted = in->is_restricted;
-    int settings = s->undo_count;
-    uint32_t deputy = s->identity.deputy;
-    if (role != identity_login(s)) {
-        in->is_restricted = true;
-        (void)identity_act_as(s, role);
+    struct status *st = NULL;
+    {
+        SCOPED_ROLE(scope);
+        if (role != identity_login(s)) {
+            identity_switch(s, role, SWITCH_RESTRICTED, &scope);
+        } else if (session_is_restricted(s)) { /* Such code does not get the login's role back. */
+            identity_switch(s, identity_of(s, c)->current, SWITCH_RESTRICTED, &scope);
+        } else {
+            identity_refresh(s);
+        }
+        st = routine_run(f, s, call);
     }
-    renew_identity(s, c);
-    struct status *st = routine_run(f, s, call);
-    if (in->is_restricted) {
-        settings_undo_to(s, settings);
-    }
-    in->is_restricted = was_restricted;
     settings_pop(s, saved);
-    (void)identity_act_as(s, deputy);
-    renew_identity(s, c);
+    identity_refresh(s);
     return st;
 }
 
@@ -398,28 +381,4 @@ struct status *internal_run_trigger(struct fiber *f, struct session *s, struct r
     struct status *st = is_prepared ? routine_run(f, s, call) : run_trigger_as(f, s, call, c, role);
     catalog_unref(c);
     return st;
-}
-
-uint32_t internal_act_as(struct session *s, uint32_t role)
-{
-    uint32_t before = identity_act_as(s, role);
-    if (!internal_is_at_own_statement(s)) {
-        return before;
-    }
-    struct internal *in = internal_of(s);
-    in->is_restricted = role != 0;
-    if (in->is_restricted) {
-        in->settings = s->undo_count;
-    } else {
-        settings_undo_to(s, in->settings);
-    }
-    struct catalog *c = session_catalog(s);
-    renew_identity(s, c);
-    catalog_unref(c);
-    return before;
-}
-
-bool internal_is_restricted(const struct session *s)
-{
-    return internal_of(s) != NULL && internal_of(s)->is_restricted;
 }

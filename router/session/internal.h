@@ -90,10 +90,6 @@ struct status *internal_copy(struct fiber *f, struct internal *in,
 /* The command tag of the last statement that has completed. It is valid until the next one runs. */
 const char *internal_tag(const struct internal *in);
 
-/* identity_act_as() for schema changes in any session. In a statement of the server, the role can
- * leave nothing in the session. */
-uint32_t internal_act_as(struct session *s, uint32_t role);
-
 /* ---- for the rest of session/ ---- */
 
 struct catalog *internal_catalog(const struct session *s); /* or NULL */
@@ -111,7 +107,5 @@ bool internal_takes_setting(const struct session *s, const char *name, bool is_o
 /* routine_run() for a trigger function in a fixed session. */
 struct status *internal_run_trigger(struct fiber *f, struct session *s,
                                     struct routine_call *call) STATUS_MUST_CHECK;
-/* Whether a statement or such a function is running as another role than the session's (routine/restricted.h). */
-bool internal_is_restricted(const struct session *s);
 
 #endif

@@ -137,15 +137,7 @@ struct status *past_rights_at(struct fiber *f, struct session *s, uint64_t ts, s
 /* The current role outside all routines. */
 static struct actor outermost_actor(struct session *s, const struct catalog *c)
 {
-    if (s->identity.deputy == 0) {
-        return identity_actor(s, c);
-    }
-    struct session_identity inner = s->identity;
-    s->identity.deputy = 0;
-    s->identity.revision = 0;
-    struct actor outer = identity_actor(s, c);
-    s->identity = inner;
-    return outer;
+    return actor_of(c, s->database_id, identity_resolve(s, c, (struct authority){0}));
 }
 
 bool past_rights_exempt(struct session *s)
@@ -198,7 +190,9 @@ struct status *past_rights_check_role(struct session *s, const struct catalog *t
     }
     for (const struct routine_frame *x = s->frame; x != NULL; x = x->outer) {
         if (x->desc != NULL && x->desc->is_security_definer) {
-            struct actor caller = {then, s->database_id, x->deputy != 0 ? x->deputy : role};
+            bool is_switched = authority_switch(x->role.outer) != SWITCH_NONE;
+            struct actor caller = {then, s->database_id,
+                                   is_switched ? authority_switched_role(x->role.outer) : role};
             TRY(check_call(s, caller, x->desc));
         }
     }

@@ -115,7 +115,7 @@ static void make_key(struct buf *b, const struct plan_env *env, struct slice sql
 {
     buf_clear(b);
     buf_put_u32(b, env->database_id);
-    buf_put_u64(b, (uint64_t)env->role << 1 | env->refuses_policies);
+    buf_put_u64(b, authority_key(env->authority) << 1 | env->refuses_policies);
     buf_put_u8(b, (uint8_t)(env->is_replica | (rights_of_statement(env) != NULL) << 1));
     buf_put_u64(b, env->old_snapshot);
     buf_put_u64(b, env->controls.key);
@@ -205,7 +205,7 @@ void plan_cache_put(struct plan_cache *c, const struct plan_env *env, struct sli
     memcpy(e->key, c->scratch.data, e->key_len);
     e->plan = plan_ref(p);
     e->database_id = env->database_id;
-    e->role = env->role;
+    e->role = env_user(env).role;
     e->temp_schema = env->temp_schema;
     e->next = c->buckets[hash % PLANS_MAX];
     c->buckets[hash % PLANS_MAX] = e;

@@ -154,6 +154,7 @@ static struct status *portal_open(struct fiber *f, struct portal *p)
     int64_t wanted = p->is_in_pieces && !plan_writes(p->plan) ? INT64_MAX : p->exec.rows_wanted;
     bool is_explained = plan_tag(p->plan) == PLAN_EXPLAIN; /* Its rows are made after its writes. */
     p->exec = (struct exec){.txn = s->txn,
+                            .checked_rights = plan_rights(p->plan),
                             .check_rows = check_rows,
                             .counts_nodes = p->is_sampled && auto_explain_counts_nodes(p),
                             .rows_wanted = wanted,

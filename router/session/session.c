@@ -462,7 +462,7 @@ void session_env(struct session *s, struct catalog *c, struct plan_env *out)
         .catalog = c,
         .database_id = s->database_id,
         .user = slice_str(id->name),
-        .role = id->role,
+        .authority = id->authority,
         .refuses_policies = id->refuses_policies,
         .search_path_count = s->search_path_count,
         .temp_schema = s->temp_schema,

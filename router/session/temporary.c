@@ -97,9 +97,9 @@ static struct status *run(struct fiber *f, struct session *s, const char *what, 
     buf_printf(&text, "%s %.*s", what, (int)names->len, (const char *)names->data);
     struct status *st = parse_sql(f, buf_slice(&text), &p);
     s->fires_no_triggers = true;
-    identity_act_as(s, ROLE_FIRST); /* it may have had another role when it made them */
+    SCOPED_ROLE(superuser); /* It may have had another role when it made them. */
+    identity_switch(s, ROLE_FIRST, SWITCH_DEFINER, &superuser);
     st = st == NULL ? execute_schema_change(f, s, p, 0, false, &tag) : st;
-    identity_act_as(s, 0);
     s->fires_no_triggers = false;
     parsed_free(p);
     buf_deinit(&text);

@@ -45,7 +45,7 @@ static void put_role_and_path(struct session *s, struct buf *out)
     struct catalog *c = session_catalog(s);
     struct plan_env env;
     session_env(s, c, &env);
-    buf_put_u32(out, env.role);
+    buf_put_u64(out, authority_key(env.authority));
     buf_put(out, env.search_path, sizeof(*env.search_path) * (size_t)env.search_path_count);
     catalog_unref(c);
 }

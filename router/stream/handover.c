@@ -374,9 +374,8 @@ static struct status *match_pairs(struct fiber *f, struct handover *h, const str
         return side == GIVES ? give_up(f, h, number) : NULL;
     }
     if (h->rivals == NULL) {
-        struct plan_env env = {.router = h->router,
-                               .database_id = t->database_id,
-                               .catalog = stream_descriptors_catalog(h->descriptors)};
+        struct plan_env env = env_of_system(h->router, stream_descriptors_catalog(h->descriptors),
+                                            t->database_id, EXEMPT_STORED_VALUES);
         arena_reset(h->group_arena);
         h->takers = NULL;
         TRY(rivals_prepare(f, &env, t, t->indexes[place], h->group_arena, &h->rivals));

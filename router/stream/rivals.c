@@ -2,11 +2,12 @@
 #include "rivals.h"
 
 #include "analyze/analyze.h"
+#include "catalog/permitted.h"
 #include "sql/operator_impl.h"
 
 struct rivals {
     const Sherd__V1__IndexDesc *ix;
-    struct expr *conflicts;
+    const struct permitted *conflicts;
     struct batch *pair; /* the columns of the index, of one row and then of the other */
     struct arena *scratch;
 };
@@ -25,14 +26,16 @@ struct status *rivals_prepare(struct fiber *f, const struct plan_env *env,
         types[i] = t->columns[ix->columns[i % n]->ordinal]->type;
         query_var(&q, "key", types[i], -1);
     }
+    struct expr *conflicts = NULL;
     for (int i = 0; i < n; i++) {
         const char *op = ix->columns[i]->exclude_op;
         if (strcmp(op, "=") != 0) {
             struct expr *test = NULL;
             TRY(make_op(&z, op, query_column(&q, i), query_column(&q, n + i), -1, &test));
-            r->conflicts = expr_and(a, r->conflicts, test);
+            conflicts = expr_and(a, conflicts, test);
         }
     }
+    TRY(expr_permit(env, conflicts, &r->conflicts));
     r->pair = batch_create(a, 2 * n, types, 1);
     r->pair->nrows = 1;
     *out = r;
@@ -48,7 +51,7 @@ struct status *rivals_conflict(struct rivals *r, struct datum *row, struct datum
         r->pair->cols[r->ix->n_columns + i] = &other[r->ix->columns[i]->ordinal];
     }
     arena_reset(r->scratch);
-    TRY(expr_eval(&ctx, r->conflicts, r->pair, NULL, 1, &result));
+    TRY(permitted_eval(&ctx, r->conflicts, r->pair, NULL, 1, &result));
     *out = !result.is_null && result.i != 0;
     return NULL;
 }

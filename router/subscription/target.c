@@ -172,7 +172,8 @@ static struct status *describe(const struct subscription_run *run, struct catalo
 {
     const struct source_table *s = x->source;
     const Sherd__V1__TableDesc *t = NULL;
-    struct plan_env env = {.catalog = c, .database_id = run->sub->database_id, .is_replica = true};
+    struct plan_env env = env_of_system(NULL, c, run->sub->database_id, EXEMPT_NOT_EVALUATED);
+    env.is_replica = true;
     TRY(local_table(run, c, run->sub->tables[s->member]->table_id, s->name, &t));
     TRY(check_name(run, c, s, t));
     x->name = local_name(a, c, t);

@@ -41,8 +41,7 @@ struct status *plan_constant(struct fiber *f, const struct exec *x, const struct
                            .random = draw,
                            .session_call = call,
                            .ctx = &who};
-    TRY(execute_check(&x->env, e));
-    return expr_eval_const(&ctx, e, out);
+    return expr_compute(&x->env, &ctx, e, out);
 }
 
 /* By the domain that PREPARE (or NULL) declares for the k-th parameter, if it does. */

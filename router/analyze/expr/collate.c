@@ -396,7 +396,7 @@ static struct status *case_in(struct analyzer *z, uint32_t collation, struct exp
     }
     for (int i = 0; i < 2; i++) {
         sides[i] = call_in(z, locale, FUNC_ID_COLLATED_LOWER, TYPE_TEXT, e->args[i], NULL);
-        sides[i] = execute_allows_folding(z->env, e) ? fold(z, sides[i]) : sides[i];
+        sides[i] = expr_is_permitted(z->env, e) ? fold(z, sides[i]) : sides[i];
     }
     const char *like = e->func->op[0] == '!' ? "!~~" : "~~";
     return IMPLIED(z, make_op(z, like, sides[0], sides[1], e->location, io));

@@ -112,12 +112,12 @@ struct status *domain_coerce(struct analyzer *z, struct expr *e, type_oid domain
         query_types(z->q, t);
     }
     TRY(domain_value(z->f, z->env, z->a, domain, e, out));
-    if (e->kind != EXPR_CONST || *out == e || !execute_allows_folding(z->env, *out)) {
+    if (e->kind != EXPR_CONST || *out == e) {
         return NULL;
     }
     struct eval_ctx ctx = {.arena = z->a, .io = z->env->io};
     struct datum d;
-    if (!status_consume(expr_eval_const(&ctx, *out, &d))) { /* else it is an error when it is run */
+    if (!status_consume(expr_compute(z->env, &ctx, *out, &d))) { /* else it fails when it is run */
         *out = e;
     }
     return NULL;

@@ -9,7 +9,7 @@ const Sherd__V1__TableDesc *domain_as_table(struct arena *a, type_oid type, int3
 /* Whether stored values may break one of its constraints, which is NOT VALID. domain may be 0. */
 bool domain_has_unvalidated_check(const struct catalog *catalog, type_oid domain);
 
-/* Checks a value against the domain of its field. env->role needs EXECUTE on what the constraints call. */
+/* Checks a value against the domain of its field. env->authority needs EXECUTE on what the constraints call. */
 struct status *domain_check_field(const struct plan_env *env, const struct type_field *field,
                                   const struct datum *value) STATUS_MUST_CHECK;
 

@@ -257,14 +257,11 @@ struct expr *fold(struct analyzer *z, struct expr *e)
             return e;
         }
     }
-    if (!execute_allows_folding(z->env, e)) {
-        return e;
-    }
     /* What is large is made when the statement runs, which shares the loop and can be cancelled. */
     struct arena *small = arena_create(FOLDED_BYTES_MAX);
     struct eval_ctx ctx = {.arena = small, .io = z->env->io};
     struct datum d;
-    if (status_consume(expr_eval_const(&ctx, e, &d))) {
+    if (status_consume(expr_compute(z->env, &ctx, e, &d))) {
         arena_destroy(small);
         return e;
     }
@@ -482,12 +479,13 @@ static struct status *node_branch(struct analyzer *z, struct scope *sc, const Pg
         return analyze_expr(z, sc, n, out);
     }
     int nvars = z->q->nvars, nsubplans = z->q->nsubplans;
-    struct routine_right *before = waiver_begin(z->env);
-    struct status *st = analyze_expr(z, sc, n, out);
-    bool is_plain = st == NULL && z->q->nvars == nvars && z->q->nsubplans == nsubplans &&
-                    !expr_is_volatile(*out) && !expr_is_stable(*out);
-    waiver_end(z->env, before, is_plain ? WAIVE_ALL : WAIVE_NOTHING);
-    return st;
+    struct call_mark before = calls_mark(z->env);
+    TRY(analyze_expr(z, sc, n, out));
+    if (z->q->nvars == nvars && z->q->nsubplans == nsubplans && !expr_is_volatile(*out) &&
+        !expr_is_stable(*out)) {
+        calls_exempt(z->env, before, EXEMPT_NOT_EVALUATED);
+    }
+    return NULL;
 }
 
 static struct status *node_bool(struct analyzer *z, struct scope *sc, const PgQuery__BoolExpr *b,
@@ -508,7 +506,7 @@ static struct status *node_bool(struct analyzer *z, struct scope *sc, const PgQu
         struct datum v;
         TRY(node_branch(z, sc, b->args[i], is_over, &args[i]));
         TRY(coerce_bool(z, args[i], place, &args[i]));
-        is_over |= i + 1 < b->n_args && execute_is_decided(z->env, args[i], &v) && !v.is_null &&
+        is_over |= i + 1 < b->n_args && expr_is_decided(z->env, args[i], &v) && !v.is_null &&
                    (v.i != 0) == (kind == EXPR_OR);
     }
     struct expr *e = expr_bool(z->a, kind, (int)b->n_args, args);
@@ -813,7 +811,7 @@ static struct status *node_case(struct analyzer *z, struct scope *sc, const PgQu
         }
         TRY(coerce_bool(z, test, "CASE/WHEN", &args[2 * i]));
         struct datum v = DATUM_NULL;
-        bool is_decided = execute_is_decided(z->env, args[2 * i], &v);
+        bool is_decided = expr_is_decided(z->env, args[2 * i], &v);
         bool is_true = is_decided && !v.is_null && v.i != 0;
         TRY(node_branch(z, sc, w->result, is_over || (is_decided && !is_true), &results[i + 1]));
         is_over |= is_true;
@@ -870,7 +868,7 @@ static struct status *node_variadic(struct analyzer *z, struct scope *sc, enum e
         struct datum v;
         TRY(node_branch(z, sc, nodes[i], is_over, &args[i]));
         /* A constant with a type might pass through a user's cast, which can give NULL. */
-        is_over |= kind == EXPR_COALESCE && i + 1 < n && execute_is_decided(z->env, args[i], &v) &&
+        is_over |= kind == EXPR_COALESCE && i + 1 < n && expr_is_decided(z->env, args[i], &v) &&
                    !v.is_null && (args[i]->type == TYPE_UNKNOWN || !has_user_casts(z->env));
     }
     type_oid common, mark = ctid_meet(z, (int)n, args);

@@ -2,6 +2,7 @@
 #include "input_call.h"
 
 #include "base/scoped.h"
+#include "catalog/permitted.h"
 #include "record.h"
 #include "sql/array.h"
 #include "sql/composite.h"
@@ -95,7 +96,7 @@ void input_call_prepare(struct analyzer *z, struct expr *call)
     struct target_list fields = {0};
     /* A wrong type is reported when the call is made. */
     bool is_known = is_literal(call->args[1]) &&
-                    !status_consume(expr_eval_const(&eval, call->args[1], &oid)) &&
+                    !status_consume(expr_compute(z->env, &eval, call->args[1], &oid)) &&
                     !status_consume(find_type(z->env, z->a, call->func, (type_oid)oid.i, -1, &t));
     looks_up(z);
     z->q->wants_values |=

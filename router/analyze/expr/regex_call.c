@@ -1,6 +1,7 @@
 /* See regex_call.h. */
 #include "regex_call.h"
 
+#include "catalog/permitted.h"
 #include "collate.h"
 
 #include <ctype.h>
@@ -45,7 +46,8 @@ static bool has_unchanged_escapes(struct analyzer *z, struct expr *pattern)
     struct expr *trial = expr_call(z->a, func_by_id(FUNC_ID_TEXTREGEXEQ), TYPE_BOOL, 2, args);
     struct eval_ctx ctx = {.arena = z->a, .io = z->env->io};
     struct datum matches;
-    return !status_consume(expr_eval_const(&ctx, trial, &matches));
+    trial->is_implied = true;
+    return !status_consume(expr_compute(z->env, &ctx, trial, &matches));
 }
 
 static bool may_differ(struct analyzer *z, enum regex_rules rules, struct expr *pattern,

@@ -351,8 +351,8 @@ static bool may_inline(const struct analyzer *z, const struct routine *r)
         return false;
     }
     /* A body needs EXECUTE only for the calls that it reaches. */
-    if (z->inlining != NULL && env->role != 0 &&
-        status_consume(acl_need_on(actor_in(env, env->role), ACL_FUNCTION, d->id, RIGHT_EXECUTE))) {
+    if (z->inlining != NULL && env_checks_tables(env) &&
+        status_consume(acl_need_on(env_reader(env), ACL_FUNCTION, d->id, RIGHT_EXECUTE))) {
         return false;
     }
     for (struct inlining *in = z->inlining; in != NULL; in = in->outer) {

@@ -92,7 +92,7 @@ struct status *analyze_stored_when(struct fiber *f, const struct plan_env *env,
     TRY(analyze_trigger_when(f, &plain, table, query->target_list[0]->res_target->val, a, out));
     int width = 2 * (int)table->n_columns;
     expr_walk(out, merge_whole_rows, &width);
-    return env->routines == NULL ? execute_check(env, *out) : NULL;
+    return expr_permit_analyzed(env, *out, NULL);
 }
 
 /* ---- transition tables ---- */

@@ -233,9 +233,8 @@ struct eval_ctx reference_eval_ctx(struct arena *a, const struct plan_env *env, 
         return (struct eval_ctx){0};
     }
     struct lone_reader *r = ARENA_NEW(a, struct lone_reader);
-    r->env = (struct plan_env){.router = env->router,
-                               .catalog = catalog_ref(env->catalog),
-                               .database_id = env->database_id};
+    r->env =
+        env_of_system(env->router, catalog_ref(env->catalog), env->database_id, EXEMPT_SERVER_WORK);
     r->txn = txn;
     arena_on_free(a, lone_reader_destroy, r);
     return (struct eval_ctx){.session_call = lone_call, .ctx = r};

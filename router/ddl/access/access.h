@@ -11,7 +11,7 @@
 
 static inline struct actor ddl_actor(const struct ddl *d)
 {
-    return (struct actor){d->catalog, d->x->env.database_id, d->role != 0 ? d->role : ROLE_FIRST};
+    return actor_of(d->catalog, d->x->env.database_id, d->x->env.authority);
 }
 static inline bool ddl_keeps_rights(const struct ddl *d)
 {

@@ -10,7 +10,7 @@
 
 static struct status *use_schema(struct ddl *d, uint32_t id)
 {
-    return d->role == 0 || id == d->x->env.temp_schema
+    return ddl_is_super(d) || id == d->x->env.temp_schema
                ? NULL
                : acl_need_on(ddl_actor(d), ACL_SCHEMA, id, RIGHT_USAGE);
 }
@@ -46,7 +46,7 @@ struct status *permit_cast(struct ddl *d, PgQuery__Node **name, size_t n)
 struct status *permit_column_type(struct ddl *d, type_oid type, type_oid domain)
 {
     type = domain != 0 ? domain : type;
-    return d->role != 0 && type_is_user(type)
+    return !ddl_is_super(d) && type_is_user(type)
                ? acl_need_on(ddl_actor(d), ACL_TYPE, type_user_id(type), RIGHT_USAGE)
                : NULL;
 }

@@ -179,7 +179,7 @@ static struct status *create_in_database(struct ddl *d)
 
 static struct status *may_create_databases(struct ddl *d, const char *what)
 {
-    const Sherd__V1__RoleDesc *r = catalog_role_by_id(d->catalog, d->role);
+    const Sherd__V1__RoleDesc *r = catalog_role_by_id(d->catalog, ddl_role(d));
     return r != NULL && r->create_db
                ? NULL
                : status_sql(DENIED, "42501", "permission denied to %s database", what);
@@ -635,13 +635,11 @@ static struct status *need_vacuum(struct actor a, const Sherd__V1__TableDesc *t)
                : acl_need_owner(a, acl_of_table(a.catalog, t));
 }
 
-/* As ddl.role, but in another catalog. */
-static uint32_t role_in(const struct ddl *d, const struct catalog *c)
+static struct authority authority_in(const struct permit *p, const struct catalog *c)
 {
-    uint32_t role = ddl_hooks(d)->session.role(d->x->env.session, c);
-    (void)ddl_hooks(d)->session.role(d->x->env.session,
-                                     d->catalog); /* The session keeps the last answer. */
-    return role;
+    const struct ddl *d = p->statement;
+    return authority_exempt(ddl_hooks(d)->session.resolve(d->x->env.session, c, p->by),
+                            EXEMPT_SCHEMA_CHANGE);
 }
 
 static struct status *permit_in(const struct permit *p, struct catalog *c)
@@ -649,8 +647,8 @@ static struct status *permit_in(const struct permit *p, struct catalog *c)
     SCOPED_ARENA(a);
     struct exec x = *p->statement->x;
     struct ddl trial = *p->statement;
-    trial.role = role_in(p->statement, c);
-    if (trial.role == 0) {
+    x.env.authority = authority_in(p, c);
+    if (authority_is_super(x.env.authority)) {
         return NULL;
     }
     trial.x = &x;
@@ -666,7 +664,7 @@ static struct status *permit_in(const struct permit *p, struct catalog *c)
 /* The first superuser can lose nothing. */
 static bool can_lose(const struct permit *p)
 {
-    return p != NULL && p->role != ROLE_FIRST;
+    return p != NULL && authority_role(p->by) != ROLE_FIRST;
 }
 
 struct status *permit_again(const struct ddl *d)
@@ -710,8 +708,7 @@ static bool has_lost_on(struct actor was, struct actor is, uint32_t kind, uint32
 
 static struct actor actor_at(const struct ddl *d, const struct catalog *c)
 {
-    uint32_t role = role_in(d, c);
-    return (struct actor){c, d->x->env.database_id, role != 0 ? role : ROLE_FIRST};
+    return actor_of(c, d->x->env.database_id, authority_in(d->permit, c));
 }
 
 struct status *permit_locked(const struct ddl *d, uint32_t table_id)
@@ -758,33 +755,22 @@ static struct status *run_with_owners_code(struct ddl *d, const PgQuery__Node *n
 {
     const PgQuery__RangeVar *rv = n->node_case == N(INDEX_STMT) ? n->index_stmt->relation : NULL;
     rv = n->node_case == N(ALTER_TABLE_STMT) ? n->alter_table_stmt->relation : rv;
-    const Sherd__V1__TableDesc *t = rv != NULL && d->role == 0 && d->x->env.is_replica
+    const Sherd__V1__TableDesc *t = rv != NULL && ddl_is_super(d) && d->x->env.is_replica
                                         ? find_any_table(d, rv->schemaname, rv->relname)
                                         : NULL;
-    if (t == NULL || !database_is_fenced(d->router, t->database_id)) {
-        return ddl_run(d, n);
+    SCOPED_ROLE(owner);
+    if (t != NULL && database_is_fenced(d->router, t->database_id)) {
+        ddl_switch_to_owner(d, t, &owner);
     }
-    struct session *s = d->x->env.session;
-    uint32_t deputy = ddl_hooks(d)->session.act_as(s, role_of_owner(d->catalog, t->owner));
-    struct status *st = ddl_run(d, n);
-    ddl_hooks(d)->session.act_as(s, deputy);
-    return st;
-}
-
-static uint32_t user_oid(const struct ddl *d)
-{
-    const Sherd__V1__RoleDesc *user =
-        d->x->env.session != NULL ? catalog_role(d->catalog, d->x->env.user) : NULL;
-    uint32_t superuser = user != NULL && role_is_super(user) ? user->oid : ROLE_FIRST;
-    return d->role != 0 ? d->role : superuser;
+    return ddl_run(d, n);
 }
 
 struct status *ddl_run_permitted(struct ddl *d, const PgQuery__Node *n)
 {
     SCOPED_CATALOG(committed, d->router);
     struct catalog *before = d->catalog;
-    if (d->role != 0) {
-        if (catalog_role_by_id(d->catalog, d->role) == NULL) {
+    if (!ddl_is_super(d)) {
+        if (catalog_role_by_id(d->catalog, ddl_role(d)) == NULL) {
             return status_sql(DENIED, "42501", "permission denied: the session has lost its role");
         }
         TRY(permit(d, n));
@@ -793,7 +779,8 @@ struct status *ddl_run_permitted(struct ddl *d, const PgQuery__Node *n)
     }
     bool may_add_field = n->node_case == N(ALTER_TABLE_STMT) && d->schema != NULL;
     int mark = d->schema != NULL ? schema_mark(d->schema) : 0;
-    struct permit own = {.statement = d, .node = n, .at_start = committed, .role = user_oid(d)};
+    struct permit own = {
+        .statement = d, .node = n, .at_start = committed, .by = d->x->env.authority};
     struct permit *outer = d->permit;
     d->permit = &own;
     struct status *st = run_with_owners_code(d, n);

@@ -13,9 +13,9 @@ struct permit {
     const struct ddl *statement;
     const PgQuery__Node *node;
     struct catalog *at_start; /* the committed catalog */
-    uint32_t role;            /* the oid of the current user, also of a superuser */
-    uint32_t creates_in;      /* the schema of its latest new object; or 0 */
-    uint32_t vacuumed;        /* the table that VACUUM or ANALYZE works on; or 0 */
+    struct authority by;
+    uint32_t creates_in; /* the schema of its latest new object; or 0 */
+    uint32_t vacuumed;   /* the table that VACUUM or ANALYZE works on; or 0 */
 };
 
 /* 42501 if the statement has lost its privilege. All of these pass without d->permit. */

@@ -208,7 +208,7 @@ struct status *ddl_security_label(struct ddl *d, const PgQuery__SecLabelStmt *s)
 
 struct status *role_set_label(struct ddl *d, const char *name, const char *text)
 {
-    if (d->role != 0) {
+    if (!ddl_is_super(d)) {
         return status_sql(DENIED, "42501", "must be superuser to change the label of a role");
     }
     const Sherd__V1__RoleDesc *old = NULL;

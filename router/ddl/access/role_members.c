@@ -89,7 +89,7 @@ void members_keep_inheritance(struct ddl *d, Sherd__V1__RoleDesc *r)
 
 static struct status *may_change(struct ddl *d, const Sherd__V1__RoleDesc *of)
 {
-    if (role_is_super(of) && d->role != 0) {
+    if (role_is_super(of) && !ddl_is_super(d)) {
         return status_sql(DENIED, "42501", "must be superuser to alter superusers");
     }
     return (ddl_may_create_roles(d) && !createrole_needs_admin(d)) ||
@@ -126,8 +126,9 @@ struct member_request {
 /* The name to keep as the grantor of a new membership; empty unless that role has the ADMIN option. */
 static char *grantor_name(struct ddl *d, const struct member_request *q, const char *of)
 {
-    const Sherd__V1__RoleDesc *by =
-        q->grantor != NULL ? q->grantor : catalog_role_by_id(d->catalog, d->role);
+    const Sherd__V1__RoleDesc *by = q->grantor != NULL || ddl_is_super(d)
+                                        ? q->grantor
+                                        : catalog_role_by_id(d->catalog, ddl_role(d));
     bool is_kept = by != NULL && keeps_options(d) && membership_of(by, of).is_admin;
     return arena_strdup(d->a, is_kept ? by->name : "");
 }
@@ -290,7 +291,7 @@ struct status *member_add_creator(struct ddl *d, const char *of)
 {
     const struct member_request q = {
         .is_grant = true, .admin = ON, .inherit = OFF, .set = OFF, .is_for_creator = true};
-    return change(d, of, arena_strdup(d->a, role_name(d->catalog, d->role)), &q);
+    return change(d, of, arena_strdup(d->a, role_name(d->catalog, ddl_role(d))), &q);
 }
 
 struct status *members_follow(struct ddl *d, const char *role, char *new_name)
@@ -355,7 +356,7 @@ static struct status *check_grantor(struct ddl *d, const struct member_request *
         return NULL;
     }
     if (!d->x->env.is_postgres_17) {
-        return d->role == 0 || d->role == by->oid
+        return ddl_is_super(d) || ddl_role(d) == by->oid
                    ? NULL
                    : status_sql(DENIED, "42501", "must be superuser to set grantor");
     }

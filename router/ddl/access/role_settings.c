@@ -61,7 +61,7 @@ static struct status *change(struct ddl *d, uint32_t role, const char *database,
             continue;
         }
         char *stays = NULL;
-        TRY(i < n && d->role != 0 ? may_remove(d, old->settings[i], &stays) : NULL);
+        TRY(i < n && !ddl_is_super(d) ? may_remove(d, old->settings[i], &stays) : NULL);
         if (stays != NULL) {
             x.settings[x.n_settings++] = old->settings[i];
         } else if (fresh != NULL) {
@@ -106,7 +106,7 @@ struct status *ddl_alter_role_set(struct ddl *d, const PgQuery__AlterRoleSetStmt
         if (strcmp(s->setstmt->name, LABEL_SETTING) == 0 && s->setstmt->n_args == 1) {
             return load_label(d, r->name, s->setstmt->args[0]);
         }
-    } else if (s->database[0] == '\0' && d->role != 0) {
+    } else if (s->database[0] == '\0' && !ddl_is_super(d)) {
         return status_sql(DENIED, "42501", "must be superuser to alter settings globally");
     }
     return change(d, r != NULL ? r->oid : 0, s->database, s->setstmt);
@@ -150,10 +150,10 @@ static const char *stored_limit(const struct ddl *d, uint32_t role)
  * DEFINER function, and in sessions that are already open. */
 bool createrole_needs_admin(const struct ddl *d)
 {
-    if (d->role == 0) {
+    if (ddl_is_super(d)) {
         return false;
     }
-    const char *value = stored_limit(d, d->role);
+    const char *value = stored_limit(d, ddl_role(d));
     value = value != NULL ? value : stored_limit(d, 0);
     value = value != NULL ? value : env_setting(&d->x->env, NEEDS_ADMIN);
     struct datum on;

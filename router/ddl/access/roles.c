@@ -56,7 +56,7 @@ struct status *role_named(struct ddl *d, const PgQuery__RoleSpec *r, char **out)
 char *ddl_login_source(const struct ddl *d)
 {
     struct session *s = d->x->env.session;
-    bool is_of_server = s != NULL && d->role == 0 && ddl_hooks(d)->session.is_of_server(s);
+    bool is_of_server = s != NULL && ddl_is_super(d) && ddl_hooks(d)->session.is_of_server(s);
     const char *source = is_of_server ? env_setting(&d->x->env, LOGIN_SOURCE_SETTING) : NULL;
     return source != NULL && source[0] != '\0' ? arena_strdup(d->a, source) : NULL;
 }
@@ -65,14 +65,15 @@ char *ddl_login_source(const struct ddl *d)
 
 bool ddl_may_create_roles(const struct ddl *d)
 {
-    const Sherd__V1__RoleDesc *r = catalog_role_by_id(d->catalog, d->role);
-    return d->role == 0 || (r != NULL && r->create_role);
+    const Sherd__V1__RoleDesc *r = catalog_role_by_id(d->catalog, ddl_role(d));
+    return ddl_is_super(d) || (r != NULL && r->create_role);
 }
 
 static struct status *superuser_to(const struct ddl *d, bool applies, const char *what)
 {
-    return applies && d->role != 0 ? status_sql(DENIED, "42501", "must be superuser to %s", what)
-                                   : NULL;
+    return applies && !ddl_is_super(d)
+               ? status_sql(DENIED, "42501", "must be superuser to %s", what)
+               : NULL;
 }
 
 static struct status *create_role_to(const struct ddl *d, const char *verb)
@@ -95,7 +96,7 @@ static struct status *admin_to(const struct ddl *d, const Sherd__V1__RoleDesc *r
 
 static struct status *createdb_to(const struct ddl *d, bool applies, const char *verb)
 {
-    const Sherd__V1__RoleDesc *own = catalog_role_by_id(d->catalog, d->role);
+    const Sherd__V1__RoleDesc *own = catalog_role_by_id(d->catalog, ddl_role(d));
     if (!applies || !createrole_needs_admin(d) || (own != NULL && own->create_db)) {
         return NULL;
     }
@@ -116,7 +117,7 @@ struct status *role_may_alter(struct ddl *d, const Sherd__V1__RoleDesc *r, bool 
 {
     TRY(r->oid < OID_FIRST_OF_USERS ? refuse_reserved(r->name) : NULL);
     TRY(superuser_to(d, role_is_super(r), "alter superusers"));
-    if (by_itself && r->oid == d->role) {
+    if (by_itself && r->oid == ddl_role(d)) {
         return NULL;
     }
     return ddl_may_create_roles(d) ? admin_to(d, r, "alter")

@@ -202,7 +202,7 @@ struct status *move_table(struct ddl *d, const Sherd__V1__TableDesc *t,
     /* Detaching a branch also moves tables, but needs no privilege on them. */
     if (d->permit != NULL && d->permit->node->node_case == PG_QUERY__NODE__NODE_ALTER_TABLE_STMT &&
         version_has(meta_version(d->router->meta), FEATURE_JOB_ROLES)) {
-        job->move->role = d->permit->role;
+        job->move->role = authority_role(d->permit->by);
     }
     TRY(job_create(d, job, &run));
     SCOPED_PROGRESS(progress);

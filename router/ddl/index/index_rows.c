@@ -21,8 +21,8 @@
 struct index_rows {
     struct router *router;
     const Sherd__V1__TableDesc *t;
-    struct expr **values; /* by ordinal, of virtual columns */
-    struct expr **wheres; /* by index */
+    const struct permitted **values; /* by ordinal, of virtual columns */
+    const struct permitted **wheres; /* by index */
     bool has_any;
     struct eval_ctx eval; /* without an arena */
 };
@@ -31,7 +31,7 @@ struct index_rows {
 static void env_of(struct ddl *d, const Sherd__V1__TableDesc *t, struct plan_env *out)
 {
     *out = d->x != NULL ? d->x->env
-                        : (struct plan_env){.router = d->router, .database_id = t->database_id};
+                        : env_of_system(d->router, NULL, t->database_id, EXEMPT_SERVER_WORK);
     out->catalog = d->catalog;
 }
 
@@ -71,30 +71,33 @@ struct status *index_rows_make(struct ddl *d, struct arena *a, const Sherd__V1__
     x->router = d->router;
     x->t = t;
     x->eval = reference_eval_ctx(a, &env, d->x != NULL ? d->x->txn : NULL);
-    bool is_replica = env.is_replica && d->role == 0 && env_caller(&env) == 0 &&
+    bool is_replica = env.is_replica && authority_is_super(env.authority) &&
                       database_is_fenced(d->router, t->database_id);
-    execute_waive(&env);
+    env.authority = authority_of_system(EXEMPT_STORED_VALUES);
     if (repeats_calls(d, t)) {
         t = key_drop_privileges(a, t);
     } else if (!d->rebuilds_unasked) {
-        env.caller = role_of_owner(d->catalog, t->owner);
+        env.authority = authority_exempt(authority_of_owner(role_of_owner(d->catalog, t->owner)),
+                                         EXEMPT_SCHEMA_CHANGE);
+        env.authority = is_replica ? authority_exempt(env.authority, EXEMPT_REPLICA) : env.authority;
     }
-    x->values = ARENA_ARRAY(a, struct expr *, t->n_columns + 1);
-    x->wheres = ARENA_ARRAY(a, struct expr *, t->n_indexes + 1);
+    x->values = ARENA_ARRAY(a, const struct permitted *, t->n_columns + 1);
+    x->wheres = ARENA_ARRAY(a, const struct permitted *, t->n_indexes + 1);
+    struct expr *e = NULL;
     for (size_t i = 0; i < t->n_columns; i++) {
         if (index_has_expr(t, (uint32_t)i)) {
-            TRY(inspect_index_value(d->f, &env, t, (uint32_t)i, a, &x->values[i]));
-            key_drop_checks(d, t, t->columns[i]->generated_sql, &x->values[i]);
-            x->values[i] = execute_check_later(&env, a, x->values[i], is_replica);
+            TRY(inspect_index_value(d->f, &env, t, (uint32_t)i, a, &e));
+            key_drop_checks(d, t, t->columns[i]->generated_sql, &e);
+            x->values[i] = expr_permit_lazily(&env, a, e);
             x->has_any = true;
         }
     }
     for (size_t i = 0; i < t->n_indexes; i++) {
         const char *where = t->indexes[i]->where_sql;
         if (where != NULL && where[0] != '\0') {
-            TRY(inspect_table_expr(d->f, &env, t, where, a, &x->wheres[i]));
-            key_drop_checks(d, t, where, &x->wheres[i]);
-            x->wheres[i] = execute_check_later(&env, a, x->wheres[i], is_replica);
+            TRY(inspect_table_expr(d->f, &env, t, where, a, &e));
+            key_drop_checks(d, t, where, &e);
+            x->wheres[i] = expr_permit_lazily(&env, a, e);
             x->has_any = true;
         }
     }
@@ -121,13 +124,13 @@ static struct batch row_batch(const struct index_rows *x, struct arena *a, struc
 }
 
 /* An expression can take long, and must then give way in a job too. */
-static struct status *evaluate(const struct index_rows *x, const struct expr *e, struct batch *row,
-                               struct datum *out)
+static struct status *evaluate(const struct index_rows *x, const struct permitted *e,
+                               struct batch *row, struct datum *out)
 {
     struct eval_ctx ctx = x->eval;
     ctx.arena = row->arena;
     bool was_allowed = fiber_allow_parking(true);
-    struct status *st = expr_eval(&ctx, e, row, NULL, 1, out);
+    struct status *st = permitted_eval(&ctx, e, row, NULL, 1, out);
     (void)fiber_allow_parking(was_allowed);
     return st;
 }

@@ -47,7 +47,6 @@ static void look_up(struct ddl *d, struct catalog *c, const Sherd__V1__TableDesc
     names.find = note_lookup;
     x.env.io = &io;
     x.env.catalog = c;
-    x.env.role = 0;
     x.env.avoids_inlining = true;
     if (status_consume(analyze_table_pattern(d->f, &x.env, t, sql, a, &e)) || x.has_missing) {
         buf_clear(out_ids);
@@ -100,13 +99,11 @@ static struct status *follow_partition_key(const struct table_change *x)
     }
     struct ddl *d = x->d;
     struct status *st = NULL;
-    /* The key may call functions that the role of this statement has no reason to trust. */
-    uint32_t deputy =
-        ddl_hooks(d)->session.act_as(d->x->env.session, role_of_owner(d->catalog, x->now->owner));
+    SCOPED_ROLE(owner);
+    ddl_switch_to_owner(d, x->now, &owner);
     for (size_t i = 0; st == NULL && i < x->now->n_partitions; i++) {
         st = partition_validate_rows(d, table_now(d, x->now->partitions[i]));
     }
-    ddl_hooks(d)->session.act_as(d->x->env.session, deputy);
     if (st != NULL && st->code == STATUS_CONSTRAINT) {
         return status_hint(st,
                            "The partition key of \"%s\" has a name that would mean another object.",

@@ -268,8 +268,7 @@ static struct status *compute(struct ddl *d, const Sherd__V1__PartitionColumn *c
     TRY(coerce(&z, e, c->type, c->typmod, CAST_ASSIGNMENT, &e));
     struct plan plan = {.q = &q};
     TRY(run_create(d->f, &plan, d->x, &r));
-    TRY(execute_check(&d->x->env, e));
-    return expr_eval_const(&r->eval, e, out);
+    return expr_compute(&d->x->env, &r->eval, e, out);
 }
 
 static void add_value(struct new_bound *x, type_oid type, struct bound_value v)

@@ -115,7 +115,7 @@ struct status *stray_rows_check(struct fiber *f, const struct plan_env *env, str
         .f = f, .router = env->router, .arena = a, .snapshot = txn_start(txn)};
     const struct partition_tree *tree = NULL;
     struct plan_env system = *env;
-    execute_waive(&system); /* It repeats the calls that were made for the stored rows. */
+    system.authority = authority_of_system(EXEMPT_STORED_VALUES);
     TRY(partition_tree_make(f, &system, a, t, &tree));
     for (int i = 0; i < tree->nleaves; i++) {
         const Sherd__V1__TableDesc *leaf = tree->leaves[i]->table;

@@ -29,7 +29,7 @@ static struct status *switch_keys(struct ddl *d, const Sherd__V1__TableDesc *t, 
     if (t->triggers_disabled == is_off || (is_off && !has_keys)) {
         return NULL;
     }
-    if (d->role != 0) {
+    if (!ddl_is_super(d)) {
         return status_new(DENIED, "permission denied: foreign keys of \"%s\" are system triggers",
                           t->name);
     }

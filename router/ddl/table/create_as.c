@@ -35,7 +35,7 @@ struct status *fill_by_insert(struct ddl *d, const struct query_source *insert, 
     struct plan *plan = NULL;
     struct op *none = NULL;
     struct exec x = *d->x;
-    x.env.role = d->role; /* the query is the user's */
+    x.env.authority = authority_without_exemptions(x.env.authority); /* the query is the user's */
     x.env.old_snapshot = has_fixed_snapshot(d) ? txn_start(x.txn) : x.env.old_snapshot;
     struct status *st = plan_source(d->f, &x.env, insert, &plan);
     st = st == NULL ? rights_check(plan_rights(plan), d->catalog) : st;
@@ -66,6 +66,7 @@ struct status *fill_by_insert(struct ddl *d, const struct query_source *insert, 
         x.params = insert->params;
         x.nparams = insert->nparams;
         x.rows_affected = 0;
+        x.checked_rights = plan_rights(plan);
         st = plan_open(d->f, plan, &x, &none);
         *out_n = x.rows_affected;
     }

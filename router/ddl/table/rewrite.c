@@ -37,6 +37,7 @@ struct rewrite {
     const Sherd__V1__TableDesc *old;
     Sherd__V1__TableDesc *fresh;
     const struct new_value *values;
+    const struct permitted **permitted; /* their expressions */
     int nvalues;
     uint64_t rows;      /* so far */
     bool counts_growth; /* The rows are written by other transactions, which have no quota. */
@@ -108,7 +109,7 @@ static struct status *compute(struct rewrite *w, struct arena *a, struct row_cop
                 }
                 continue;
             }
-            TRY(expr_eval(&ctx, w->values[v].value, b, NULL, count, out));
+            TRY(permitted_eval(&ctx, w->permitted[v], b, NULL, count, out));
             for (int r = 0; r < count; r++) { /* the batch keeps the old ones */
                 rows[first + r].values[w->values[v].ordinal] = out[r];
             }
@@ -374,16 +375,18 @@ struct status *rewrite_table(struct ddl *d, const Sherd__V1__TableDesc *t,
 {
     bool is_empty = false;
     bool keeps_values = true, calls_routine = false;
+    const struct permitted **permitted = ARENA_ARRAY(d->a, const struct permitted *, n + 1);
     for (int i = 0; i < n; i++) {
         if (values[i].value != NULL) {
-            TRY(execute_check(&d->x->env, values[i].value));
+            TRY(expr_permit(&d->x->env, values[i].value, &permitted[i]));
             keeps_values &= values[i].is_relabeled;
             calls_routine |= expr_calls_routine(values[i].value);
         }
     }
     TRY(move_keys(d, t, fresh, &is_empty));
     TRY(forget_statistics(d, t, values, n));
-    struct rewrite w = {.d = d, .old = t, .fresh = fresh, .values = values, .nvalues = n};
+    struct rewrite w = {
+        .d = d, .old = t, .fresh = fresh, .values = values, .permitted = permitted, .nvalues = n};
     w.rekeying = row_trail_begin_rekeying(d->x->deferred, t->id);
     if (is_empty) {
         return row_trail_end_rekeying(&w.rekeying);

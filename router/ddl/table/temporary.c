@@ -155,7 +155,7 @@ static struct status *drop(struct fiber *f, struct router *r, struct arena *a, u
     if (s != NULL) {
         struct exec exec = {.txn = t, .schema = x, .arena = a};
         const char *tag;
-        exec.env = (struct plan_env){.router = r, .catalog = c, .database_id = s->database_id};
+        exec.env = env_of_system(r, c, s->database_id, EXEMPT_SERVER_WORK);
         st = parse_sql(f, slice_str(arena_printf(a, "DROP SCHEMA %s CASCADE", s->name)), &p);
         st = st == NULL ? ddl_execute(f, &exec, p, 0, &tag) : st;
     }

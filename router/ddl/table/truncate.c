@@ -168,13 +168,11 @@ static struct status *fire_of_table(struct ddl *d, const Sherd__V1__TableDesc *t
 {
     struct session *s = d->x->env.session;
     uint32_t owner = role_of_owner(d->catalog, t->owner);
-    if (!env_is_servers_statement(&d->x->env) || owner == ddl_hooks(d)->session.login(s)) {
-        return exec_truncate_triggers(d->f, d->x, t, is_before);
+    SCOPED_ROLE(as_owner);
+    if (env_is_servers_statement(&d->x->env) && owner != ddl_hooks(d)->session.login(s)) {
+        ddl_switch_to_owner(d, t, &as_owner);
     }
-    uint32_t deputy = ddl_hooks(d)->session.act_as(s, owner);
-    struct status *st = exec_truncate_triggers(d->f, d->x, t, is_before);
-    ddl_hooks(d)->session.act_as(s, deputy);
-    return st;
+    return exec_truncate_triggers(d->f, d->x, t, is_before);
 }
 
 /* The triggers are inner statements, which may change the catalog and cannot be undone here. */

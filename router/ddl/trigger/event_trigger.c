@@ -102,7 +102,7 @@ struct status *ddl_create_event_trigger(struct ddl *d, const PgQuery__CreateEven
 {
     Sherd__V1__EventTriggerDesc trigger = SHERD__V1__EVENT_TRIGGER_DESC__INIT;
     Sherd__V1__DatabaseDesc *db = NULL;
-    if (d->role != 0) {
+    if (!ddl_is_super(d)) {
         return status_hint(status_sql(DENIED, "42501",
                                       "permission denied to create event trigger \"%s\"",
                                       s->trigname),

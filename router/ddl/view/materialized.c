@@ -47,15 +47,16 @@ struct status *materialized_create(struct ddl *d, const char *schema, const char
 static struct status *fill_as_owner(struct ddl *d, const Sherd__V1__TableDesc *t, const char *sql,
                                     uint64_t *out_n)
 {
-    struct session *s = d->x->env.session;
-    uint32_t user = d->role;
-    d->role = role_of_owner(d->catalog, t->owner);
-    uint32_t deputy = ddl_hooks(d)->session.act_as(s, d->role);
-    d->x->env.view = t;
+    struct plan_env *env = &d->x->env;
+    struct authority user = env->authority;
+    SCOPED_ROLE(owner);
+    ddl_switch_to_owner(d, t, &owner);
+    env->authority = authority_exempt(authority_of_owner(role_of_owner(d->catalog, t->owner)),
+                                      EXEMPT_SCHEMA_CHANGE);
+    env->view = t;
     struct status *st = fill_from_query(d, table_ref(d, t), sql, out_n);
-    d->x->env.view = NULL;
-    ddl_hooks(d)->session.act_as(s, deputy);
-    d->role = user;
+    env->view = NULL;
+    env->authority = user;
     return st;
 }
 

@@ -205,7 +205,6 @@ static bool derives_collation(struct ddl *d, const Sherd__V1__TableDesc *view,
     struct rel *rows = NULL;
     name.relname = view->name;
     env.is_definition = true;
-    env.role = 0;
     return !status_consume(from_view(&z, sc, &name, view, &rows)) &&
            (q.vars[sc->items[0]->vars[column->ordinal]].collation & ~EXPR_COLLATE_EXPLICIT) ==
                column->collation;

@@ -4,6 +4,7 @@
 #include "base/mem.h"
 #include "base/order.h"
 #include "base/scoped.h"
+#include "catalog/acl.h"
 #include "router_internal.h"
 
 #include <stdlib.h>
@@ -101,7 +102,7 @@ static void put_key(struct buf *key, const struct plan_env *env, const struct sy
     buf_put_u64(key, type_io_key(env->io));
     buf_put_u32(key, meta_version(env->router->meta)->now);
     buf_put_u32(key, env->database_id);
-    buf_put_u32(key, env->role);
+    buf_put_u32(key, env_reader(env).role);
     buf_put_u32(key, env->temp_schema);
     buf_put_u8(key, env->is_postgres_17);
     for (int i = 0; i < env->search_path_count; i++) {

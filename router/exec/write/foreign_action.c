@@ -443,10 +443,9 @@ static struct status *plan_action(struct run *r, const struct exec *x, const str
     }
     if (st == NULL) {
         struct plan_env env = x->env;
-        env.role = 0;               /* a key holds for all rows, whoever may see them */
         env.avoids_inlining = true; /* triggers run as the owner, and may keep a child's key */
         uint32_t owner = role_of_owner(env.catalog, l->check.fk->child->owner);
-        env.caller = owner != ROLE_FIRST ? owner : 0;
+        env.authority = authority_exempt(authority_of_owner(owner), EXEMPT_FOREIGN_KEY);
         st = plan_statement(r->f, &env, p, 0, types, ntypes, out);
     }
     parsed_free(p);

@@ -8,10 +8,15 @@
 #define ROUTER_ENV_H
 
 #include "metadata/catalog.h"
+#include "router/authority.h"
 #include "router/plan_controls.h"
 #include "router/txn.h"
 #include "sql/expr.h"
 #include "sql/operator.h"
+
+#ifdef ROUTER_NEEDS_PERMITS /* All code but that which runs plans: see catalog/permitted.h. */
+#pragma GCC poison expr_eval expr_eval_const expr_filter
+#endif
 
 struct analyzer;
 struct deferred;
@@ -90,9 +95,8 @@ struct plan_env {
     struct router *router;
     struct catalog *catalog;
     uint32_t database_id;
-    uint32_t caller; /* who needs EXECUTE while `role` is 0: see analyze/execute_right.h */
     struct slice user;
-    uint32_t role;          /* whose privileges and policies count; 0: a superuser, or the system */
+    struct authority authority;
     bool refuses_policies;  /* row_security is off: an error instead of fewer rows */
     bool is_replica;        /* session_replication_role: writes pass foreign keys over */
     bool fires_no_triggers; /* the statement is a part of the server's own work */
@@ -137,6 +141,27 @@ struct plan_env {
     struct plan_controls controls;
     const char *outline; /* for the planner to follow (router/plan_outline.h); or NULL */
 };
+
+/* For work that has no session. */
+static inline struct plan_env env_of_system(struct router *r, struct catalog *c, uint32_t database,
+                                            enum exemption why)
+{
+    return (struct plan_env){
+        .router = r, .catalog = c, .database_id = database, .authority = authority_of_system(why)};
+}
+
+static inline struct status *env_need_authority(const struct plan_env *env)
+{
+    return authority_is_valid(env->authority)
+               ? NULL
+               : status_new(INTERNAL, "the code has no role to run as");
+}
+
+/* Whether privileges on tables and schemas, and policies, hold for it. */
+static inline bool env_checks_tables(const struct plan_env *env)
+{
+    return !authority_frees(env->authority, FREE_TABLES);
+}
 
 static inline struct status *env_call(const struct plan_env *env, const struct func_def *func,
                                       const struct datum *args, int nargs, struct arena *a,
@@ -256,6 +281,8 @@ struct plan_dep {
 struct exec {
     struct plan_env env;
     const struct query_source *source; /* CREATE TABLE AS; its node is set for AS EXECUTE only */
+    const struct rights
+        *checked_rights; /* The session has checked these; run_create() checks others. */
     struct txn *txn;
     struct schema_txn *schema; /* ddl_execute(): the transaction's schema changes */
     struct arena *arena;       /* of this execution */

@@ -295,6 +295,7 @@ static struct status *copy_from(struct fiber *f, struct session *s, const struct
     c.shown = mem_zalloc(sizeof(*c.shown) * ROWS_PER_INSERT);
     c.starts = mem_alloc((size_t)(SHOWN_MAX + 1) * ROWS_PER_INSERT);
     new_batch(&c);
+    exec->checked_rights = plan_rights(copy_plan(target));
     struct status *st = copy_begin(f, target, exec);
     while (st == NULL) {
         struct slice piece;
@@ -485,6 +486,7 @@ static struct status *copy_to(struct fiber *f, struct attempt *a, const struct c
     TRY(encoding_of(a->s, spec, &e, &own));
     SCOPED_PROGRESS(progress);
     progress_begin(&progress, a->s->router, f, STEP_KIND(COPY_TO), spec->table_id);
+    exec->checked_rights = plan_rights(query);
     TRY_GOTO(plan_open(f, query, exec, &op), out);
     TRY_GOTO(op_next(f, op, &b), out); /* what fails here can be tried again */
     a->told.has_sent = true;

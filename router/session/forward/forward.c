@@ -173,8 +173,10 @@ static bool may_have_route(struct session *s)
 /* X5: older routers would not wait for the table locks of a transaction that is on its way. */
 static bool is_portable(struct session *s, const struct portal *own)
 {
-    return version_has(meta_version(s->router->meta), FEATURE_DECLARED_LOANS) &&
-           !session_is_tied_to_node(s, own) && carried_is_small(s) && !identity_is_renamed(s);
+    const struct version *v = meta_version(s->router->meta);
+    return version_has(v, FEATURE_DECLARED_LOANS) && !session_is_tied_to_node(s, own) &&
+           carried_is_small(s) &&
+           (version_has(v, FEATURE_ORDERED_SEQUENCES) || !identity_has_set_role(s));
 }
 
 /* With FORWARD_ALWAYS, a statement without a route goes to the other router with the lowest id. */
@@ -229,7 +231,7 @@ static void describe_session(struct forwarding *x)
     for (const struct session_setting *v = s->settings; v != NULL; v = v->hh.next) {
         bool is_set = v->value != NULL || (!v->is_absent && setting_find(v->name) == NULL);
         if (is_set && strcmp(v->name, version) != 0) {
-            add_setting(x, v->name, v->value != NULL ? identity_unbound(v, v->value) : "");
+            add_setting(x, v->name, v->value != NULL ? v->value : "");
         }
     }
     add_setting(x, version, session_setting(s, version));

@@ -943,7 +943,7 @@ struct status *session_function(struct session *s, const struct plan_env *env,
         return NULL;
     }
     struct exec x = {.env = *env, .arena = a};
-    x.env.role = env_caller(env); /* A schema change does not lend its privileges to a call. */
+    x.env.authority = authority_without_exemptions(env->authority); /* The call is the user's. */
     TRY(session_hooks(s)->catalog_function(fiber_current(), &x, func, args, nargs, out, &is_known));
     if (!is_known) {
         return status_new(UNSUPPORTED, "function %s() is not supported", func->name);

@@ -9,9 +9,10 @@
 
 #include "session/session_internal.h"
 
-/* execute.c: whether the running code was called by the query of a REFRESH, or is the trigger of
- * another role in a session of the server (session/internal.h). */
-bool session_is_restricted(const struct session *s);
+static inline bool session_is_restricted(const struct session *s)
+{
+    return authority_switch(s->identity.authority) == SWITCH_RESTRICTED;
+}
 
 /* 42501 if such code may not run the statement. */
 struct status *restricted_check_statement(const struct parsed *p, int i) STATUS_MUST_CHECK;

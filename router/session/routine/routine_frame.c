@@ -38,15 +38,6 @@ static struct txn_view *view_in_force(const struct session *s)
     return view;
 }
 
-/* The running statements have pointers to the session's name and search path. */
-static void renew_identity(struct session *s)
-{
-    struct catalog *c = session_catalog(s);
-    struct plan_env env;
-    session_env(s, c, &env);
-    catalog_unref(c);
-}
-
 static struct status *apply_settings(struct session *s, const Sherd__V1__RoutineDesc *d,
                                      const char *version, struct routine_frame *frame)
 {
@@ -59,10 +50,10 @@ static struct status *apply_settings(struct session *s, const Sherd__V1__Routine
     return NULL;
 }
 
-static void act_as_owner(struct session *s, const Sherd__V1__RoutineDesc *d)
+static void act_as_owner(struct session *s, struct routine_frame *frame)
 {
     struct catalog *c = session_catalog(s);
-    identity_act_as(s, role_of_owner(c, d->owner));
+    identity_switch(s, role_of_owner(c, frame->desc->owner), SWITCH_DEFINER, &frame->role);
     catalog_unref(c);
 }
 
@@ -87,7 +78,7 @@ struct status *routine_enter(struct fiber *f, struct session *s, const Sherd__V1
                                     .is_read_only = routine_volatility(d) != FUNC_VOLATILE,
                                     .entry_view = view_in_force(s),
                                     .transitions = s->transitions,
-                                    .deputy = s->identity.deputy,
+                                    .role.outer = s->identity.authority,
                                     .written = s->identity.written};
     if (!frame->is_read_only && s->inner.read_only_calls != NULL) {
         return leave_read_only_txn(s);
@@ -105,25 +96,27 @@ struct status *routine_enter(struct fiber *f, struct session *s, const Sherd__V1
         return NULL;
     }
     if (d->is_security_definer) {
-        act_as_owner(s, d);
+        act_as_owner(s, frame);
     }
     struct status *st = apply_settings(s, d, version, frame);
     if (st != NULL) {
         routine_leave(s, frame);
         return st;
     }
-    renew_identity(s);
+    if (frame->settings != NULL) {
+        identity_refresh(s);
+    }
     return NULL;
 }
 
 void routine_leave(struct session *s, struct routine_frame *frame)
 {
     ASSERT(s->frame == frame);
-    if (frame->desc->is_security_definer || frame->settings != NULL) {
+    if (frame->settings != NULL) {
         settings_pop(s, frame->settings);
-        identity_act_as(s, frame->deputy);
-        renew_identity(s);
+        identity_refresh(s);
     }
+    role_scope_end(&frame->role);
     buf_deinit(&s->identity.written);
     s->identity.written = frame->written;
     s->transitions = frame->transitions;
@@ -234,7 +227,7 @@ static struct status *judge_execute(struct session *s, const struct catalog *c, 
 {
     const struct routine *r = what;
     TRY(acl_need_on(identity_actor(s, c), ACL_FUNCTION, r->desc->id, RIGHT_EXECUTE));
-    r->cache->allowed_role = s->identity.role;
+    r->cache->allowed_role = authority_key(s->identity.authority);
     r->cache->allowed_revision =
         catalog_is_overlay(s->identity.revision) ? 0 : s->identity.revision;
     return NULL;
@@ -245,7 +238,7 @@ struct status *routine_run_permitted(struct fiber *f, struct session *s, struct 
 {
     const struct routine_cache *cache = call->routine->cache;
     if (s->identity.revision == 0 || cache->allowed_revision != s->identity.revision ||
-        cache->allowed_role != s->identity.role) {
+        cache->allowed_role != authority_key(s->identity.authority)) {
         TRY(identity_judge(s, judge_execute, call->routine));
     }
     return routine_run(f, s, call);
@@ -291,7 +284,7 @@ struct status *routine_validate(struct fiber *f, struct session *s, const Sherd_
         catalog_unref(c);
     }
     settings_pop(s, frame.settings);
-    renew_identity(s);
+    identity_refresh(s);
     arena_destroy(frame.arena);
     return st;
 }

@@ -50,7 +50,7 @@ struct routine_frame {
     /* What routine_leave() restores: */
     struct buf written;
     struct transition_tables *transitions;
-    uint32_t deputy;
+    struct role_scope role; /* Its `outer` is set for every frame. */
     struct saved_settings *settings;
     struct arena *arena;    /* of the view and the saved settings; NULL until one is needed */
     struct slice job_roles; /* in that arena: see job_roles_note_caller() */

@@ -110,12 +110,12 @@ struct status *sealed_check_rights(const struct session *s, const struct plan *p
     if (!status_consume(rights_check(r, c))) {
         return NULL;
     }
-    struct actor writer = {c, r->database, s->seal->writer != 0 ? s->seal->writer : ROLE_FIRST};
+    struct actor writer = actor_of(c, r->database, s->seal->writer);
     for (const struct rights_use *u = r->first; u != NULL; u = u->next) {
         /* The writer lends nothing to a SECURITY DEFINER function. */
-        if (u->kind != ACL_FUNCTION || u->id >= OID_FIRST_OF_USERS || s->identity.deputy != 0 ||
+        if (u->kind != ACL_FUNCTION || u->id >= OID_FIRST_OF_USERS || identity_is_switched(s) ||
             status_consume(acl_need_on(writer, ACL_FUNCTION, u->id, RIGHT_EXECUTE))) {
-            TRY(acl_need_on((struct actor){c, r->database, u->as.role}, u->kind, u->id, u->needs));
+            TRY(acl_need_on(actor_of(c, r->database, u->as.by), u->kind, u->id, u->needs));
         }
     }
     return NULL;

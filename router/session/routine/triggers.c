@@ -10,39 +10,26 @@
 #include "base/scoped.h"
 #include "exec/write/foreign.h"
 
-/* The running statements have pointers to the session's name and search path, so both are renewed. */
-static uint32_t act_as(struct session *s, uint32_t role)
-{
-    uint32_t before = identity_act_as(s, role);
-    struct catalog *c = session_catalog(s);
-    struct plan_env env;
-    session_env(s, c, &env);
-    catalog_unref(c);
-    return before;
-}
-
 struct status *session_function_as_user(struct session *s, const struct plan_env *env,
                                         const struct func_def *func, const struct datum *args,
                                         int nargs, struct arena *a, struct datum *out)
 {
-    if (!env->is_in_action) {
-        return session_function(s, env, func, args, nargs, a, out);
+    SCOPED_ROLE(scope);
+    if (env->is_in_action) {
+        const Sherd__V1__RoleDesc *owner = catalog_role(env->catalog, env->user);
+        identity_switch(s, owner != NULL ? owner->oid : ROLE_GONE, SWITCH_DEFINER, &scope);
     }
-    const Sherd__V1__RoleDesc *owner = catalog_role(env->catalog, env->user);
-    uint32_t deputy = act_as(s, owner != NULL ? owner->oid : UINT32_MAX);
-    struct status *st = session_function(s, env, func, args, nargs, a, out);
-    act_as(s, deputy);
-    return st;
+    return session_function(s, env, func, args, nargs, a, out);
 }
 
 struct status *session_run_trigger(struct fiber *f, struct session *s, struct routine_call *call,
                                    uint32_t role)
 {
     const struct event_trigger_data *event = s->event_trigger;
-    uint32_t deputy = s->identity.deputy;
+    SCOPED_ROLE(scope);
     int depth = s->trigger_depth;
     if (role != 0) {
-        act_as(s, role);
+        identity_switch(s, role, SWITCH_DEFINER, &scope);
     }
     if (call->event != NULL) {
         s->event_trigger = call->event;
@@ -54,9 +41,6 @@ struct status *session_run_trigger(struct fiber *f, struct session *s, struct ro
                             : routine_run(f, s, call);
     s->trigger_depth = depth;
     s->event_trigger = event;
-    if (role != 0) {
-        act_as(s, deputy);
-    }
     return st;
 }
 

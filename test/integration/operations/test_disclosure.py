@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 """What a role without privileges can learn: from the past, from other sessions' statements, and from the login exchange."""
 import base64
+import concurrent.futures
 import os
 import socket
 import ssl
@@ -226,6 +227,33 @@ def swapped_roles(c, db):
     expect(query(db, "SELECT rolname FROM pg_roles WHERE rolconfig = '{work_mem=1MB}'") == [("moved",)], "another role was altered")
 
 
+def taken_login_name(c, db):
+    """The name of a session's login goes to another role."""
+    for n, change in enumerate(("DROP ROLE {0}", "ALTER ROLE {0} RENAME TO was_{0}")):
+        name = f"taken{n}"
+        query(db, f"CREATE ROLE {name} LOGIN PASSWORD '{name}'")
+        session = c.login(2, name)
+        query(db, f"{change}; CREATE ROLE {{0}}".format(name))
+        if n == 0:
+            fails("lost its role", query, session, "SELECT session_user")
+        fails("permission denied", query, session, f"SET SESSION AUTHORIZATION {name}")
+
+
+def forwarded_role(c, db):
+    """Two roles swap their names while a forwarded transaction waits."""
+    query(db, """CREATE ROLE plain; CREATE ROLE trusted; CREATE TABLE turn (k int PRIMARY KEY, n int); INSERT INTO turn VALUES (1, 0);
+                 CREATE TABLE secret (n int); GRANT ALL ON turn TO plain, trusted; GRANT SELECT ON secret TO trusted""")
+    session, holder = c.login(2, "sherd"), c.login(1, "sherd")
+    query(session, "SET ROLE plain; SET sherd.forward_calls = always")
+    query(holder, "BEGIN; UPDATE turn SET n = 1")
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        waiter = pool.submit(fails, "permission denied", query, session, "UPDATE turn SET n = 2 WHERE k = 1; TABLE secret")
+        await_that(lambda: query(db, "SELECT 1 FROM pg_locks WHERE NOT granted"), "the transaction waits", 30)
+        query(db, "ALTER ROLE plain RENAME TO was_plain; ALTER ROLE trusted RENAME TO plain")
+        query(holder, "ROLLBACK")
+        waiter.result()
+
+
 def revoked_role(c, db):
     query(db, "CREATE ROLE team; CREATE ROLE mover LOGIN PASSWORD 'mover' IN ROLE team")
     query(db, "CREATE TABLE signed (who text DEFAULT current_user); GRANT INSERT ON signed TO PUBLIC")
@@ -276,7 +304,8 @@ def main():
         db = c.login(1, "sherd")
         query(db, SCHEMA)
         cases = (policies, by_table_and_role, partitions, later_rights, later_rights_by_detours, snapshots,
-                 monitoring_role, dropped_role, renamed_role, swapped_roles, revoked_role, masked_columns, salts)
+                 monitoring_role, dropped_role, renamed_role, swapped_roles, taken_login_name, forwarded_role,
+                 revoked_role, masked_columns, salts)
         return run_cases([(f.__name__, lambda f=f: f(c, db)) for f in cases])
 
 

@@ -63,6 +63,7 @@ struct world *world_create(void)
     w->store = fake_store_create();
     w->env = (struct plan_env){.catalog = fake_catalog_shown(w->catalog),
                                .hooks = &hooks,
+                               .authority = authority_of_owner(ROLE_FIRST),
                                .database_id = 16384,
                                .user = slice_str("sherd"),
                                .search_path = {16385},
