@@ -5,8 +5,9 @@
  *   X(node, field of PgQuery__Node, command tag, run function, permission check, flags)
  *
  * Both functions take (struct ddl *, the statement). The tag is for messages before the statement
- * has run; the run function may set a more exact one. permit_later means that the statement checks
- * privileges itself, or that permit_creation() does when it chooses a schema.
+ * has run; the run function may set a more exact one. permit_opens means that the statement is checked
+ * when it opens its relation (ddl/access/open.h). permit_later means that it checks privileges itself, or
+ * that permit_creation() does when it chooses a schema.
  */
 #ifndef ROUTER_ANALYZE_SCHEMA_CHANGES_H
 #define ROUTER_ANALYZE_SCHEMA_CHANGES_H
@@ -32,18 +33,18 @@ enum schema_change_flag {
     X(ALTER_OBJECT_SCHEMA, alter_object_schema_stmt, "ALTER", ddl_set_schema, permit_set_schema, 0) \
     X(ALTER_OPERATOR, alter_operator_stmt, "ALTER OPERATOR", ddl_alter_operator, permit_later, 0) \
     X(ALTER_OWNER, alter_owner_stmt, "ALTER", ddl_alter_owner, permit_alter_owner, 0) \
-    X(ALTER_POLICY, alter_policy_stmt, "ALTER POLICY", ddl_alter_policy, permit_alter_policy, 0) \
+    X(ALTER_POLICY, alter_policy_stmt, "ALTER POLICY", ddl_alter_policy, permit_opens, 0) \
     X(ALTER_PUBLICATION, alter_publication_stmt, "ALTER PUBLICATION", ddl_alter_publication, permit_later, 0) \
     X(ALTER_ROLE_SET, alter_role_set_stmt, "ALTER ROLE", ddl_alter_role_set, permit_later, 0) \
     X(ALTER_ROLE, alter_role_stmt, "ALTER ROLE", ddl_alter_role, permit_later, DDL_REVOKES) \
-    X(ALTER_SEQ, alter_seq_stmt, "ALTER SEQUENCE", ddl_alter_sequence, permit_alter_sequence, 0) \
+    X(ALTER_SEQ, alter_seq_stmt, "ALTER SEQUENCE", ddl_alter_sequence, permit_opens, 0) \
     X(ALTER_STATS, alter_stats_stmt, "ALTER STATISTICS", run_statistics, permit_alter_statistics, 0) \
     X(ALTER_SUBSCRIPTION, alter_subscription_stmt, "ALTER SUBSCRIPTION", run_subscription, permit_superusers, 0) \
     X(ALTER_SYSTEM, alter_system_stmt, "ALTER SYSTEM", ddl_alter_system, permit_superusers, 0) \
     X(ALTER_TABLE, alter_table_stmt, "ALTER TABLE", run_alter_table, permit_alter_table, 0) \
     X(ALTER_TSCONFIGURATION, alter_tsconfiguration_stmt, "ALTER TEXT SEARCH CONFIGURATION", ddl_alter_search_config, permit_later, 0) \
     X(ALTER_TSDICTIONARY, alter_tsdictionary_stmt, "ALTER TEXT SEARCH DICTIONARY", ddl_alter_search_dictionary, permit_later, 0) \
-    X(CLUSTER, cluster_stmt, "CLUSTER", ddl_cluster, permit_cluster, DDL_READ_ONLY) \
+    X(CLUSTER, cluster_stmt, "CLUSTER", ddl_cluster, permit_later, DDL_READ_ONLY) \
     X(COMMENT, comment_stmt, "COMMENT", ddl_comment, permit_comment, 0) \
     X(COMPOSITE_TYPE, composite_type_stmt, "CREATE TYPE", ddl_create_composite, permit_later, 0) \
     X(CREATEDB, createdb_stmt, "CREATE DATABASE", ddl_create_database, permit_create_database, DDL_NO_BLOCK) \
@@ -53,13 +54,13 @@ enum schema_change_flag {
     X(CREATE_EVENT_TRIG, create_event_trig_stmt, "CREATE EVENT TRIGGER", ddl_create_event_trigger, permit_later, 0) \
     X(CREATE_EXTENSION, create_extension_stmt, "CREATE EXTENSION", ddl_create_extension, permit_later, 0) \
     X(CREATE_FUNCTION, create_function_stmt, "CREATE FUNCTION", ddl_create_function, permit_later, 0) \
-    X(CREATE_POLICY, create_policy_stmt, "CREATE POLICY", ddl_create_policy, permit_create_policy, 0) \
+    X(CREATE_POLICY, create_policy_stmt, "CREATE POLICY", ddl_create_policy, permit_opens, 0) \
     X(CREATE_PUBLICATION, create_publication_stmt, "CREATE PUBLICATION", ddl_create_publication, permit_later, 0) \
     X(CREATE_RANGE, create_range_stmt, "CREATE TYPE", ddl_create_range, permit_later, 0) \
     X(CREATE_ROLE, create_role_stmt, "CREATE ROLE", ddl_create_role, permit_later, 0) \
     X(CREATE_SCHEMA, create_schema_stmt, "CREATE SCHEMA", ddl_create_schema, permit_create_schema, 0) \
     X(CREATE_SEQ, create_seq_stmt, "CREATE SEQUENCE", ddl_create_sequence, permit_later, 0) \
-    X(CREATE_STATS, create_stats_stmt, "CREATE STATISTICS", run_statistics, permit_create_statistics, 0) \
+    X(CREATE_STATS, create_stats_stmt, "CREATE STATISTICS", run_statistics, permit_opens, 0) \
     X(CREATE, create_stmt, "CREATE TABLE", ddl_create_table, permit_create_table, 0) \
     X(CREATE_SUBSCRIPTION, create_subscription_stmt, "CREATE SUBSCRIPTION", run_subscription, permit_superusers, 0) \
     X(CREATE_TABLE_AS, create_table_as_stmt, "CREATE TABLE AS", ddl_create_table_as, permit_later, 0) \
@@ -72,17 +73,17 @@ enum schema_change_flag {
     X(DROP_SUBSCRIPTION, drop_subscription_stmt, "DROP SUBSCRIPTION", run_subscription, permit_superusers, 0) \
     X(GRANT_ROLE, grant_role_stmt, "GRANT ROLE", ddl_grant_role, permit_later, DDL_REVOKES) \
     X(GRANT, grant_stmt, "GRANT", ddl_grant, permit_later, 0) \
-    X(INDEX, index_stmt, "CREATE INDEX", ddl_create_index, permit_create_index, 0) \
-    X(LOCK, lock_stmt, "LOCK TABLE", ddl_lock, permit_lock, DDL_READ_ONLY) \
+    X(INDEX, index_stmt, "CREATE INDEX", ddl_create_index, permit_opens, 0) \
+    X(LOCK, lock_stmt, "LOCK TABLE", ddl_lock, permit_opens, DDL_READ_ONLY) \
     X(REASSIGN_OWNED, reassign_owned_stmt, "REASSIGN OWNED", ddl_reassign_owned, permit_later, 0) \
-    X(REFRESH_MAT_VIEW, refresh_mat_view_stmt, "REFRESH MATERIALIZED VIEW", ddl_refresh, permit_refresh, 0) \
+    X(REFRESH_MAT_VIEW, refresh_mat_view_stmt, "REFRESH MATERIALIZED VIEW", ddl_refresh, permit_opens, 0) \
     X(REINDEX, reindex_stmt, "REINDEX", ddl_reindex, permit_reindex, DDL_READ_ONLY) \
     X(RENAME, rename_stmt, "ALTER TABLE", ddl_rename, permit_rename, 0) \
     X(SEC_LABEL, sec_label_stmt, "SECURITY LABEL", ddl_security_label, permit_later, 0) \
     X(SELECT, select_stmt, "SELECT INTO", run_select_into, permit_later, 0) \
-    X(TRUNCATE, truncate_stmt, "TRUNCATE TABLE", ddl_truncate, permit_later, 0) \
+    X(TRUNCATE, truncate_stmt, "TRUNCATE TABLE", ddl_truncate, permit_opens, 0) \
     X(VACUUM, vacuum_stmt, "ANALYZE", ddl_vacuum, permit_later, DDL_READ_ONLY) \
-    X(VIEW, view_stmt, "CREATE VIEW", ddl_create_view, permit_create_view, 0)
+    X(VIEW, view_stmt, "CREATE VIEW", ddl_create_view, permit_later, 0)
 /* clang-format on */
 
 #endif

@@ -182,7 +182,7 @@ static struct status *drop_one(struct ddl *d, const struct absent *k, const PgQu
         const PgQuery__List *l = n->list;
         const char *table = node_str(l->items[l->n_items - 2]);
         const char *schema = l->n_items > 2 ? node_str(l->items[l->n_items - 3]) : NULL;
-        st = find_any_table(d, schema, table) == NULL
+        st = peek_table(d, schema, table) == NULL
                  ? status_sql(NOT_FOUND, "42P01", "relation \"%s\" does not exist", table)
                  : status_sql(NOT_FOUND, k->sqlstate, "%s \"%s\" for %s \"%s\" does not exist",
                               k->noun, node_str(l->items[l->n_items - 1]),

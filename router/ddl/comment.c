@@ -56,7 +56,8 @@ static struct status *find_relation(struct ddl *d, PgQuery__Node *const *names, 
         system_table_find(slice_str(schema), slice_str(name)) == NULL) {
         return status_sql(NOT_FOUND, "3F000", "schema \"%s\" does not exist", schema);
     }
-    return relation_by_name(&d->x->env, schema, name, out)
+    TRY(open_relation(d, schema, name, ANY_RELATION, NEED_OWNER, out));
+    return relation_oid(out) != 0
                ? NULL
                : status_sql(NOT_FOUND, "42P01", "relation \"%s\" does not exist", name);
 }
@@ -116,7 +117,7 @@ static struct status *constraint_of(struct ddl *d, const PgQuery__CommentStmt *s
     const char *name = node_str(l->items[l->n_items - 1]);
     const Sherd__V1__TableDesc *t;
     TRY(find_table(d, l->n_items > 2 ? node_str(l->items[l->n_items - 3]) : NULL,
-                   node_str(l->items[l->n_items - 2]), false, &t));
+                   node_str(l->items[l->n_items - 2]), NEED_OWNER, false, &t));
     *out = (struct comment_target){.class_id = CLASS_PG_CONSTRAINT};
     for (size_t i = 0; i < t->n_constraints; i++) {
         out->id = strcmp(t->constraints[i]->name, name) == 0 ? t->constraints[i]->oid : out->id;

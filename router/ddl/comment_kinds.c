@@ -40,7 +40,11 @@ static struct status *find_field(struct ddl *d, const PgQuery__List *l, struct c
         l->n_items > 1 ? type_ref_of(l->items, l->n_items - 1) : (struct type_ref){0};
     struct relation r;
     bool is_array = false;
-    if (ref.name == NULL || relation_by_name(&d->x->env, ref.schema, ref.name, &r)) {
+    if (ref.name == NULL) {
+        return NULL;
+    }
+    TRY(open_relation(d, ref.schema, ref.name, ANY_RELATION, NEED_OWNER, &r));
+    if (relation_oid(&r) != 0) {
         return NULL;
     }
     const Sherd__V1__TypeDesc *t = type_desc_named(&d->x->env, ref.schema, ref.name, &is_array);
@@ -65,7 +69,8 @@ static struct status *find_rule(struct ddl *d, const PgQuery__List *l, struct co
     struct type_ref ref = type_ref_of(l->items, l->n_items - 1);
     const char *name = name_last(l->items, l->n_items);
     struct relation r;
-    if (!relation_by_name(&d->x->env, ref.schema, ref.name, &r)) {
+    TRY(open_relation(d, ref.schema, ref.name, ANY_RELATION, NEED_OWNER, &r));
+    if (relation_oid(&r) == 0) {
         return status_sql(NOT_FOUND, "42P01", "relation \"%s\" does not exist", ref.name);
     }
     if (r.table == NULL || r.index != NULL || r.table->view_sql[0] == '\0' ||

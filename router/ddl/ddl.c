@@ -379,64 +379,6 @@ struct status *find_creation_schema(struct ddl *d, const PgQuery__RangeVar *rv,
     return permit_creation(d, *out_schema);
 }
 
-static const Sherd__V1__TableDesc *lookup(struct ddl *d, const char *schema, const char *name)
-{
-    const struct plan_env *env = &d->x->env;
-    if (schema != NULL && schema[0] != '\0') {
-        const Sherd__V1__SchemaDesc *s = plan_env_find(env, slice_str(schema));
-        return s != NULL ? catalog_table(d->catalog, s->id, slice_str(name)) : NULL;
-    }
-    for (int i = 0; i < env->search_path_count; i++) {
-        const Sherd__V1__TableDesc *t =
-            catalog_table(d->catalog, env->search_path[i], slice_str(name));
-        if (t != NULL) {
-            return t;
-        }
-    }
-    return NULL;
-}
-
-const Sherd__V1__TableDesc *find_any_table(struct ddl *d, const char *schema, const char *name)
-{
-    return lookup(d, schema, name);
-}
-
-const Sherd__V1__TableDesc *find_index(struct ddl *d, const char *schema, const char *name,
-                                       const Sherd__V1__IndexDesc **out_index)
-{
-    const struct plan_env *env = &d->x->env;
-    if (schema != NULL && schema[0] != '\0') {
-        const Sherd__V1__SchemaDesc *s = plan_env_find(env, slice_str(schema));
-        return s != NULL ? catalog_index(d->catalog, s->id, slice_str(name), out_index) : NULL;
-    }
-    const Sherd__V1__TableDesc *t = NULL;
-    for (int i = 0; i < env->search_path_count && t == NULL; i++) {
-        t = catalog_index(d->catalog, env->search_path[i], slice_str(name), out_index);
-    }
-    return t;
-}
-
-struct status *find_table(struct ddl *d, const char *schema, const char *name, bool missing_ok,
-                          const Sherd__V1__TableDesc **out)
-{
-    *out = lookup(d, schema, name);
-    if (*out != NULL && table_has_view(*out)) {
-        return status_sql(INVALID, "42809", "\"%s\" is not a table", name);
-    }
-    struct relation r;
-    const char *in = schema != NULL && schema[0] != '\0' ? schema : NULL;
-    if (*out == NULL && relation_by_name(&d->x->env, in, name, &r) && r.system == NULL) {
-        return status_sql(INVALID, "42809", "\"%s\" is not a table", name);
-    }
-    if (*out == NULL && !missing_ok) {
-        return schema != NULL && schema[0] != '\0'
-                   ? status_sql(NOT_FOUND, "42P01", "relation \"%s.%s\" does not exist", schema,
-                                name)
-                   : status_sql(NOT_FOUND, "42P01", "relation \"%s\" does not exist", name);
-    }
-    return NULL;
-}
-
 bool relation_exists(struct ddl *d, uint32_t schema, const char *name)
 {
     const Sherd__V1__IndexDesc *ix;
@@ -694,7 +636,10 @@ struct status *ddl_run_text(struct ddl *d, const char *sql)
     struct parsed *p;
     const char *tag = d->tag;
     TRY(parse_sql(d->f, slice_str(sql), &p));
+    bool was_own = d->runs_own_statement;
+    d->runs_own_statement = true;
     struct status *st = ddl_run(d, parsed_node(p, 0));
+    d->runs_own_statement = was_own;
     parsed_free(p);
     d->tag = tag;
     return st;

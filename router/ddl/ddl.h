@@ -17,6 +17,7 @@
 
 #include "analyze/parse/parse_tree.h"
 #include "api/pb.h"
+#include "access/open.h"
 #include "base/scoped.h"
 #include "catalog/objects.h"
 #include "hooks.h"
@@ -46,6 +47,7 @@ struct ddl {
     bool has_rows;             /* rows were written in the transaction: no second attempt */
     bool repeats_index_calls; /* Indexes are being filled with the values that they had: no EXECUTE. */
     bool rebuilds_unasked;    /* They follow a changed dependency: only functions' bodies need EXECUTE. */
+    bool runs_own_statement;  /* ddl_run_text(): it needs no privilege on the relations that it names. */
     struct change change;
     struct key_set *put_keys;       /* those of the change's puts, if there are any */
     struct ddl_locking locking;     /* for the compares that are added from now on */
@@ -128,15 +130,6 @@ struct status *ddl_allocate(struct ddl *d, uint32_t count, uint32_t *out_first) 
 /* ---- names ---- */
 struct status *find_creation_schema(struct ddl *d, const PgQuery__RangeVar *rv,
                                     uint32_t *out_schema) STATUS_MUST_CHECK;
-/* NULL in *out when there is none and missing_ok. 42P01 otherwise; 42809 when it is a view and a
- * table is needed. */
-struct status *find_table(struct ddl *d, const char *schema, const char *name, bool missing_ok,
-                          const Sherd__V1__TableDesc **out) STATUS_MUST_CHECK;
-/* A table or view, or NULL. */
-const Sherd__V1__TableDesc *find_any_table(struct ddl *d, const char *schema, const char *name);
-/* The table that has the index, or NULL. */
-const Sherd__V1__TableDesc *find_index(struct ddl *d, const char *schema, const char *name,
-                                       const Sherd__V1__IndexDesc **out_index);
 struct status *resolve_type(struct ddl *d, const PgQuery__TypeName *t, type_oid *out_type,
                             int32_t *out_typmod) STATUS_MUST_CHECK;
 /* With the domain, or 0: typename_declared(). */
@@ -390,9 +383,6 @@ struct status *view_text_of(struct ddl *d, PgQuery__Node *query, char **out) STA
 Sherd__V1__SchemaDesc *schema_put(struct ddl *d, uint32_t id, uint32_t database, const char *name,
                                   char *owner);
 
-/* ---- sequences (sequence.c) ---- */
-const Sherd__V1__SequenceDesc *find_sequence(struct ddl *d, const char *schema,
-                                             const char *name); /* or NULL */
 /* Those that go with the table, or with its column `ordinal` (-1: all); in the arena. */
 const Sherd__V1__SequenceDesc **owned_sequences(const struct catalog *c, struct arena *a,
                                                 uint32_t table_id, int ordinal, int *out_n);

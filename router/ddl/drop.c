@@ -49,7 +49,8 @@ static struct status *drop_tables(struct ddl *d, const PgQuery__DropStmt *s, int
         const PgQuery__List *names = s->objects[i]->list;
         const char *name = node_str(names->items[names->n_items - 1]);
         const char *schema = names->n_items > 1 ? node_str(names->items[names->n_items - 2]) : NULL;
-        const Sherd__V1__TableDesc *t = find_any_table(d, schema, name);
+        const Sherd__V1__TableDesc *t = NULL;
+        TRY(open_table(d, schema, name, NEED_DROP, &t));
         if (t != NULL && kind_of(t) != kind) {
             int is = kind_of(t);
             return status_hint(
@@ -100,16 +101,10 @@ static struct status *drop_indexes(struct ddl *d, const PgQuery__DropStmt *s)
     for (size_t i = 0; i < s->n_objects; i++) {
         const PgQuery__List *names = s->objects[i]->list;
         const char *name = node_str(names->items[names->n_items - 1]);
-        const Sherd__V1__IndexDesc *ix = NULL;
-        const Sherd__V1__TableDesc *t = NULL;
-        if (names->n_items > 1) {
-            const Sherd__V1__SchemaDesc *schema =
-                plan_env_find(&d->x->env, slice_str(node_str(names->items[names->n_items - 2])));
-            t = schema != NULL ? catalog_index(d->catalog, schema->id, slice_str(name), &ix) : NULL;
-        }
-        for (int k = 0; names->n_items == 1 && k < d->x->env.search_path_count && t == NULL; k++) {
-            t = catalog_index(d->catalog, d->x->env.search_path[k], slice_str(name), &ix);
-        }
+        struct relation r;
+        TRY(open_relation(d, type_ref_node(s->objects[i]).schema, name, AN_INDEX, NEED_DROP, &r));
+        const Sherd__V1__IndexDesc *ix = r.index;
+        const Sherd__V1__TableDesc *t = r.table;
         if (t == NULL) {
             if (!s->missing_ok) {
                 return status_sql(NOT_FOUND, "42704", "index \"%s\" does not exist", name);
@@ -154,8 +149,9 @@ static struct status *drop_sequences(struct ddl *d, const PgQuery__DropStmt *s)
     for (size_t i = 0; i < s->n_objects; i++) {
         const PgQuery__List *names = s->objects[i]->list;
         const char *name = node_str(names->items[names->n_items - 1]);
-        const Sherd__V1__SequenceDesc *q = find_sequence(
-            d, names->n_items > 1 ? node_str(names->items[names->n_items - 2]) : NULL, name);
+        struct relation r;
+        TRY(open_relation(d, type_ref_node(s->objects[i]).schema, name, A_SEQUENCE, NEED_DROP, &r));
+        const Sherd__V1__SequenceDesc *q = r.sequence;
         if (q == NULL) {
             if (!s->missing_ok) {
                 return status_sql(NOT_FOUND, "42P01", "sequence \"%s\" does not exist", name);

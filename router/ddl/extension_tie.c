@@ -23,7 +23,7 @@ static void add_name(struct ddl *d, PgQuery__List *list, char *name)
     list->items[list->n_items++] = n;
 }
 
-PgQuery__Node *tied_object_name(struct ddl *d, const PgQuery__AlterObjectDependsStmt *s)
+static PgQuery__Node *tied_object_name(struct ddl *d, const PgQuery__AlterObjectDependsStmt *s)
 {
     if (s->relation == NULL) {
         return s->object;

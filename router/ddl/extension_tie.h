@@ -4,8 +4,6 @@
 
 #include "ddl.h"
 
-/* The name of the statement's object, in the form that COMMENT has for it. */
-PgQuery__Node *tied_object_name(struct ddl *d, const PgQuery__AlterObjectDependsStmt *s);
 struct status *ddl_tie_to_extension(struct ddl *d,
                                     const PgQuery__AlterObjectDependsStmt *s) STATUS_MUST_CHECK;
 

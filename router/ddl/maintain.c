@@ -29,11 +29,11 @@ static struct status *check_words(enum option_kind kind, size_t n, PgQuery__Node
     return NULL;
 }
 
-static struct status *find(struct ddl *d, const PgQuery__RangeVar *rv, struct relation *out)
+static struct status *find(struct ddl *d, const PgQuery__RangeVar *rv, uint32_t need,
+                           struct relation *out)
 {
-    const char *schema =
-        rv->schemaname != NULL && rv->schemaname[0] != '\0' ? rv->schemaname : NULL;
-    return relation_by_name(&d->x->env, schema, rv->relname, out)
+    TRY(open_relation(d, rv->schemaname, rv->relname, ANY_RELATION, need, out));
+    return relation_oid(out) != 0
                ? NULL
                : status_sql(NOT_FOUND, "42P01", "relation \"%s\" does not exist", rv->relname);
 }
@@ -170,7 +170,7 @@ struct status *ddl_vacuum(struct ddl *d, const PgQuery__VacuumStmt *s)
     for (size_t i = 0; i < s->n_rels; i++) {
         const PgQuery__VacuumRelation *v = s->rels[i]->vacuum_relation;
         struct relation r;
-        TRY(find(d, v->relation, &r));
+        TRY(find(d, v->relation, NEED_NOTHING, &r)); /* permit_vacuum() follows. */
         if (v->n_va_cols > 0 && !analyzes(s)) {
             return status_new(UNSUPPORTED, "ANALYZE option must be specified when a column list is "
                                            "provided");
@@ -201,12 +201,12 @@ struct status *ddl_reindex(struct ddl *d, const PgQuery__ReindexStmt *s)
                                       .is_verbose = is_on(s->n_params, s->params, "verbose")};
     switch (s->kind) {
     case PG_QUERY__REINDEX_OBJECT_TYPE__REINDEX_OBJECT_INDEX:
-        TRY(find(d, s->relation, &r));
+        TRY(find(d, s->relation, NEED_MAINTAIN, &r));
         return r.index != NULL
                    ? reindex_table(d, r.table, r.index, options)
                    : status_sql(INVALID, "42809", "\"%s\" is not an index", relation_name(&r));
     case PG_QUERY__REINDEX_OBJECT_TYPE__REINDEX_OBJECT_TABLE:
-        TRY(find(d, s->relation, &r));
+        TRY(find(d, s->relation, NEED_MAINTAIN, &r));
         if (r.system != NULL) {
             return NULL;
         }
@@ -257,7 +257,7 @@ struct status *ddl_cluster(struct ddl *d, const PgQuery__ClusterStmt *s)
     if (s->relation == NULL) {
         return NULL;
     }
-    TRY(find(d, s->relation, &r));
+    TRY(find(d, s->relation, NEED_MAINTAIN, &r));
     if (!is_table(&r)) {
         return status_sql(INVALID, "42809", "\"%s\" is not a table or materialized view",
                           relation_name(&r));

@@ -37,10 +37,18 @@ static void move_name(struct ddl *d, uint32_t db, uint32_t schema, const char *f
     ddl_put_bytes(d, key, rel_value(d, kind, id));
 }
 
+static struct status *open_renamed(struct ddl *d, const PgQuery__RenameStmt *s,
+                                   enum relation_kind kind, struct relation *out)
+{
+    return open_relation(d, s->relation->schemaname, s->relation->relname, kind,
+                         NEED_OWNER | NEED_CREATE, out);
+}
+
 static struct status *rename_sequence(struct ddl *d, const PgQuery__RenameStmt *s)
 {
-    const Sherd__V1__SequenceDesc *old =
-        find_sequence(d, s->relation->schemaname, s->relation->relname);
+    struct relation r;
+    TRY(open_renamed(d, s, A_SEQUENCE, &r));
+    const Sherd__V1__SequenceDesc *old = r.sequence;
     if (old == NULL) {
         return missing_relation(d, s->relation->relname, s->missing_ok);
     }
@@ -72,25 +80,25 @@ static struct status *rename_index_of(struct ddl *d, const Sherd__V1__TableDesc 
 
 static struct status *rename_index(struct ddl *d, const PgQuery__RenameStmt *s)
 {
-    const Sherd__V1__IndexDesc *ix = NULL;
-    const Sherd__V1__TableDesc *t =
-        find_index(d, s->relation->schemaname, s->relation->relname, &ix);
-    if (t == NULL) {
+    struct relation r;
+    TRY(open_renamed(d, s, AN_INDEX, &r));
+    if (r.index == NULL) {
         return missing_relation(d, s->relation->relname, s->missing_ok);
     }
-    return rename_index_of(d, t, ix, s->newname);
+    return rename_index_of(d, r.table, r.index, s->newname);
 }
 
 static struct status *rename_relation(struct ddl *d, const PgQuery__RenameStmt *s, bool is_view)
 {
-    const Sherd__V1__TableDesc *old =
-        find_any_table(d, s->relation->schemaname, s->relation->relname);
-    const Sherd__V1__IndexDesc *ix;
+    const PgQuery__RangeVar *rv = s->relation;
+    struct relation r;
+    TRY(open_renamed(d, s, A_TABLE_OR_VIEW, &r));
+    const Sherd__V1__TableDesc *old = r.table;
     if (old == NULL && !is_view) { /* ALTER TABLE does for all relations */
-        if (find_sequence(d, s->relation->schemaname, s->relation->relname) != NULL) {
+        if (peek_relation(d, rv->schemaname, rv->relname, A_SEQUENCE).sequence != NULL) {
             return rename_sequence(d, s);
         }
-        if (find_index(d, s->relation->schemaname, s->relation->relname, &ix) != NULL) {
+        if (peek_relation(d, rv->schemaname, rv->relname, AN_INDEX).index != NULL) {
             return rename_index(d, s);
         }
     }
@@ -113,7 +121,8 @@ static struct status *rename_relation(struct ddl *d, const PgQuery__RenameStmt *
 static struct status *rename_constraint(struct ddl *d, const PgQuery__RenameStmt *s)
 {
     const Sherd__V1__TableDesc *old;
-    TRY(find_table(d, s->relation->schemaname, s->relation->relname, s->missing_ok, &old));
+    TRY(find_table(d, s->relation->schemaname, s->relation->relname, NEED_OWNER, s->missing_ok,
+                   &old));
     if (old == NULL) {
         return missing_relation(d, s->relation->relname, true);
     }
@@ -182,13 +191,12 @@ struct status *alter_column_name(struct ddl *d, const Sherd__V1__TableDesc *t,
 
 static struct status *rename_column(struct ddl *d, const PgQuery__RenameStmt *s)
 {
-    const Sherd__V1__TableDesc *t =
-        find_any_table(d, s->relation->schemaname, s->relation->relname);
+    const Sherd__V1__TableDesc *t = NULL;
     d->tag = s->relation_type == PG_QUERY__OBJECT_TYPE__OBJECT_VIEW      ? "ALTER VIEW"
              : s->relation_type == PG_QUERY__OBJECT_TYPE__OBJECT_MATVIEW ? "ALTER MATERIALIZED VIEW"
                                                                          : d->tag;
-    TRY(t == NULL ? find_table(d, s->relation->schemaname, s->relation->relname, s->missing_ok, &t)
-                  : NULL);
+    TRY(find_table_or_view(d, s->relation->schemaname, s->relation->relname, NEED_OWNER,
+                           s->missing_ok, &t));
     if (t == NULL) {
         return missing_relation(d, s->relation->relname, true);
     }
@@ -285,9 +293,8 @@ struct status *ddl_set_schema(struct ddl *d, const PgQuery__AlterObjectSchemaStm
             status_new(UNSUPPORTED, "SET SCHEMA of this kind of object is not supported"),
             "Tables, views and sequences can be moved.");
     }
-    if (!relation_by_name(&d->x->env, rv->schemaname[0] != '\0' ? rv->schemaname : NULL,
-                          rv->relname, &r) ||
-        r.system != NULL) {
+    TRY(open_relation(d, rv->schemaname, rv->relname, ANY_RELATION, NEED_OWNER, &r));
+    if (r.table == NULL && r.sequence == NULL) {
         return missing_relation(d, rv->relname, s->missing_ok);
     }
     if (is_view && (r.table == NULL || !table_is_view(r.table))) {

@@ -298,7 +298,7 @@ static struct status *set_owner(struct ddl *d, Sherd__V1__SequenceDesc *q, size_
     }
     const Sherd__V1__TableDesc *t;
     TRY(find_table(d, names->n_items > 2 ? node_str(names->items[names->n_items - 3]) : NULL,
-                   node_str(names->items[names->n_items - 2]), false, &t));
+                   node_str(names->items[names->n_items - 2]), NEED_OWNER, false, &t));
     const Sherd__V1__ColumnDesc *c = find_column(t, column);
     if (t->schema_id != q->schema_id) {
         return status_sql(INVALID, "55000",
@@ -352,20 +352,6 @@ struct status *ddl_create_sequence(struct ddl *d, const PgQuery__CreateSeqStmt *
     return ddl_apply(d);
 }
 
-const Sherd__V1__SequenceDesc *find_sequence(struct ddl *d, const char *schema, const char *name)
-{
-    const struct plan_env *env = &d->x->env;
-    if (schema != NULL && schema[0] != '\0') {
-        const Sherd__V1__SchemaDesc *s = plan_env_find(env, slice_str(schema));
-        return s != NULL ? catalog_sequence(d->catalog, s->id, slice_str(name)) : NULL;
-    }
-    const Sherd__V1__SequenceDesc *q = NULL;
-    for (int i = 0; i < env->search_path_count && q == NULL; i++) {
-        q = catalog_sequence(d->catalog, env->search_path[i], slice_str(name));
-    }
-    return q;
-}
-
 /* The descriptor is put once more: its revision makes blocks of values that routers hold void. */
 void restart_sequence(struct ddl *d, const Sherd__V1__SequenceDesc *q, int64_t value)
 {
@@ -409,9 +395,11 @@ struct status *sequence_change(struct ddl *d, const Sherd__V1__SequenceDesc *old
 struct status *ddl_alter_sequence(struct ddl *d, const PgQuery__AlterSeqStmt *s)
 {
     d->tag = "ALTER SEQUENCE";
-    const Sherd__V1__SequenceDesc *old =
-        find_sequence(d, s->sequence->schemaname, s->sequence->relname);
-    if (old == NULL && find_any_table(d, s->sequence->schemaname, s->sequence->relname) != NULL) {
+    struct relation r;
+    TRY(open_relation(d, s->sequence->schemaname, s->sequence->relname, A_SEQUENCE, NEED_OWNER,
+                      &r));
+    const Sherd__V1__SequenceDesc *old = r.sequence;
+    if (old == NULL && peek_table(d, s->sequence->schemaname, s->sequence->relname) != NULL) {
         return status_sql(INVALID, "42809", "\"%s\" is not a sequence", s->sequence->relname);
     }
     if (old == NULL) {

@@ -98,8 +98,7 @@ static struct status *see_name(ProtobufCMessage *m, void *ctx)
 
 static struct status *permit_commands(struct ddl *d, const PgQuery__AlterTableStmt *s)
 {
-    const Sherd__V1__TableDesc *t =
-        find_any_table(d, s->relation->schemaname, s->relation->relname);
+    const Sherd__V1__TableDesc *t = peek_table(d, s->relation->schemaname, s->relation->relname);
     for (size_t i = 0; t != NULL && i < s->n_cmds; i++) {
         PgQuery__AlterTableCmd *c = s->cmds[i]->alter_table_cmd;
         const char *added = c->subtype == PG_QUERY__ALTER_TABLE_TYPE__AT_AddColumn

@@ -1,11 +1,11 @@
 /*
  * Who may run which schema change. Every statement of a client passes here first; one that has no
  * case below is for superusers. What the statement then does by itself (cascades, queries over the
- * rows) is done with the system's rights.
+ * rows) needs no privilege.
  *
- * An object that is not found passes: the statement says so itself, or skips it. So names must be
- * looked up here as the statements do it. CREATE on a schema is asked where the schema is chosen
- * (permit_creation); statements about roles and privileges judge for themselves.
+ * A relation is checked where the statement opens it (open.h), and CREATE on a schema where the schema
+ * is chosen (permit_creation). Statements about roles and privileges judge for themselves. Any other
+ * object that is not found passes: the statement says so itself, or skips it.
  */
 #include "permit.h"
 #include "access.h"
@@ -13,7 +13,6 @@
 
 #include "analyze/schema_changes.h"
 #include "ddl/binding.h"
-#include "ddl/extension_tie.h"
 #include "ddl/index/index_routines.h"
 #include "ddl/index/key_names.h"
 #include "ddl/search/search.h"
@@ -26,8 +25,6 @@
 
 #define N(x) PG_QUERY__NODE__NODE_##x
 #define O(x) PG_QUERY__OBJECT_TYPE__OBJECT_##x
-
-enum { MODE_ACCESS_SHARE = 1, MODE_ROW_EXCLUSIVE = 3 };
 
 static struct status *superusers_only(const char *what)
 {
@@ -76,57 +73,12 @@ static struct status *use_schema(struct ddl *d, const char *name)
                : acl_need_on(ddl_actor(d), ACL_SCHEMA, s->id, RIGHT_USAGE);
 }
 
-/* Of an index, its table's privileges count. */
-static struct status *need_maintain(struct ddl *d, const struct relation *r, struct acl_object o)
+/* The statement opens a relation, and can lock or change nothing until it has. */
+static struct status *permit_opens(struct ddl *d, const void *s)
 {
-    if (r->table != NULL && acl_may_maintain(ddl_actor(d), r->table)) {
-        return NULL;
-    }
-    return r->table != NULL && d->x->env.is_postgres_17 ? acl_denied(&o)
-                                                        : acl_need_owner(ddl_actor(d), o);
-}
-
-/* rights 0: the owner's. Along a search path one name may find a table, a sequence and an index,
- * each in another schema, and a statement may take any of them: all must allow it. */
-static struct status *need_relation(struct ddl *d, struct type_ref ref, uint32_t rights)
-{
-    struct relation found[4] = {{.table = find_any_table(d, ref.schema, ref.name)},
-                                {.sequence = find_sequence(d, ref.schema, ref.name)}};
-    found[2].table = find_index(d, ref.schema, ref.name, &found[2].index);
-    relation_by_name(&d->x->env, ref.schema, ref.name, &found[3]);
-    TRY(use_schema(d, ref.schema));
-    for (int i = 0; i < 4; i++) {
-        struct acl_object o = acl_of_relation(&d->x->env, &found[i]);
-        const Sherd__V1__TableDesc *t = found[i].table;
-        if (t != NULL && t->schema_id != d->x->env.temp_schema) { /* The path may predate a wait. */
-            TRY(acl_need_on(ddl_actor(d), ACL_SCHEMA, t->schema_id, RIGHT_USAGE));
-        }
-        if (rights == RIGHT_MAINTAIN) {
-            TRY(need_maintain(d, &found[i], o));
-            continue;
-        }
-        TRY(rights != 0 ? acl_need(ddl_actor(d), o, rights) : acl_need_owner(ddl_actor(d), o));
-    }
-    return NULL;
-}
-
-static struct status *own_relation(struct ddl *d, const PgQuery__RangeVar *rv)
-{
-    return rv != NULL ? need_relation(d, ref_of(rv), 0) : NULL;
-}
-
-static struct status *maintain_relation(struct ddl *d, const PgQuery__RangeVar *rv)
-{
-    return rv != NULL ? need_relation(d, ref_of(rv), RIGHT_MAINTAIN) : NULL;
-}
-
-static struct status *need_relations(struct ddl *d, PgQuery__Node *const *list, size_t n,
-                                     uint32_t rights)
-{
-    for (size_t i = 0; i < n; i++) {
-        TRY(list[i]->node_case == N(RANGE_VAR)
-                ? need_relation(d, ref_of(list[i]->range_var), rights)
-                : NULL);
+    (void)s;
+    if (d->permit != NULL) {
+        d->permit->must_open = true;
     }
     return NULL;
 }
@@ -203,15 +155,12 @@ static struct status *own_object(struct ddl *d, PgQuery__ObjectType type, const 
     case O(MATVIEW):
     case O(SEQUENCE):
     case O(INDEX):
-        return need_relation(d, type_ref_node(n), 0);
     case O(COLUMN):
     case O(TABCONSTRAINT):
     case O(POLICY):
     case O(TRIGGER):
     case O(RULE):
-        return l == NULL || l->n_items < 2
-                   ? NULL
-                   : need_relation(d, type_ref_of(l->items, l->n_items - 1), 0);
+        return permit_opens(d, n);
     case O(DOMCONSTRAINT):
         return own_type(
             d,
@@ -253,25 +202,6 @@ static struct status *own_object(struct ddl *d, PgQuery__ObjectType type, const 
 
 /* ---- what may stand anywhere in a statement ---- */
 
-static struct status *may_refer(struct ddl *d, const PgQuery__Constraint *c)
-{
-    const Sherd__V1__TableDesc *t = find_any_table(d, c->pktable->schemaname, c->pktable->relname);
-    if (t == NULL || t->n_indexes == 0) {
-        return NULL;
-    }
-    struct acl_object o = acl_of_table(d->catalog, t);
-    size_t n = c->n_pk_attrs > 0 ? c->n_pk_attrs : t->indexes[0]->n_columns;
-    for (size_t i = 0; i < n; i++) {
-        uint32_t attnum = c->n_pk_attrs > 0
-                              ? acl_attnum(&o, node_str(c->pk_attrs[i]))
-                              : t->columns[t->indexes[0]->columns[i]->ordinal]->attnum;
-        if ((acl_held_on_column(ddl_actor(d), &o, attnum).rights & RIGHT_REFERENCES) == 0) {
-            return acl_denied(&o);
-        }
-    }
-    return NULL;
-}
-
 static struct status *may_use_type(struct ddl *d, const PgQuery__TypeName *name)
 {
     if (name == NULL || name->n_names == 0) {
@@ -283,20 +213,6 @@ static struct status *may_use_type(struct ddl *d, const PgQuery__TypeName *name)
     return t != NULL ? acl_need_on(ddl_actor(d), ACL_TYPE, t->id, RIGHT_USAGE) : NULL;
 }
 
-static struct status *see_option(struct ddl *d, const PgQuery__DefElem *e)
-{
-    if (strcmp(e->defname, "owned_by") == 0) {
-        return own_object(d, O(COLUMN), e->arg);
-    }
-    if (strcmp(e->defname, "colocate_with") == 0 &&
-        e->arg != NULL) { /* it cannot be dropped then */
-        struct type_ref ref;
-        TRY(name_split(d->a, slice_str(option_text(d, e)), &ref.schema, &ref.name));
-        return need_relation(d, ref, RIGHT_REFERENCES);
-    }
-    return NULL;
-}
-
 static struct status *see_part(ProtobufCMessage *m, void *ctx)
 {
     struct ddl *d = ctx;
@@ -304,19 +220,9 @@ static struct status *see_part(ProtobufCMessage *m, void *ctx)
     if (is == &pg_query__range_var__descriptor) {
         return use_schema(d, ref_of((PgQuery__RangeVar *)m).schema);
     }
-    if (is == &pg_query__constraint__descriptor && ((PgQuery__Constraint *)m)->pktable != NULL) {
-        return may_refer(d, (PgQuery__Constraint *)m);
-    }
-    if (is == &pg_query__table_like_clause__descriptor) {
-        return need_relation(d, ref_of(((PgQuery__TableLikeClause *)m)->relation), RIGHT_SELECT);
-    }
-    if (is == &pg_query__partition_cmd__descriptor) {
-        return own_relation(d, ((PgQuery__PartitionCmd *)m)->name);
-    }
-    if (is == &pg_query__column_def__descriptor) {
-        return may_use_type(d, ((PgQuery__ColumnDef *)m)->type_name);
-    }
-    return is == &pg_query__def_elem__descriptor ? see_option(d, (PgQuery__DefElem *)m) : NULL;
+    return is == &pg_query__column_def__descriptor
+               ? may_use_type(d, ((PgQuery__ColumnDef *)m)->type_name)
+               : NULL;
 }
 
 /* ---- statements ---- */
@@ -337,7 +243,7 @@ static struct status *permit_alter_table(struct ddl *d, const PgQuery__AlterTabl
 {
     struct type_ref ref = ref_of(s->relation);
     struct relation r;
-    TRY(s->objtype == O(TYPE) ? own_type(d, ref) : need_relation(d, ref, 0));
+    TRY(s->objtype == O(TYPE) ? own_type(d, ref) : permit_opens(d, s));
     for (size_t i = 0; i < s->n_cmds; i++) {
         const PgQuery__AlterTableCmd *c = s->cmds[i]->alter_table_cmd;
         if (c->newowner != NULL && relation_by_name(&d->x->env, ref.schema, ref.name, &r)) {
@@ -359,16 +265,6 @@ static struct status *permit_alter_owner(struct ddl *d, const PgQuery__AlterOwne
                                          : NULL;
 }
 
-/* For a new name in its schema. */
-static struct status *own_and_create(struct ddl *d, const PgQuery__RangeVar *rv)
-{
-    struct relation r;
-    TRY(own_relation(d, rv));
-    return relation_by_name(&d->x->env, ref_of(rv).schema, rv->relname, &r)
-               ? permit_creation(d, relation_schema(&r))
-               : NULL;
-}
-
 static struct status *permit_rename(struct ddl *d, const PgQuery__RenameStmt *s)
 {
     switch (s->rename_type) {
@@ -383,46 +279,23 @@ static struct status *permit_rename(struct ddl *d, const PgQuery__RenameStmt *s)
     case O(ATTRIBUTE):
         return own_type(d, ref_of(s->relation));
     default:
-        return s->relation == NULL     ? own_object(d, s->rename_type, s->object)
-               : s->subname[0] != '\0' ? own_relation(d, s->relation)
-                                       : own_and_create(d, s->relation);
+        return s->relation == NULL ? own_object(d, s->rename_type, s->object) : permit_opens(d, s);
     }
 }
 
 static struct status *permit_set_schema(struct ddl *d, const PgQuery__AlterObjectSchemaStmt *s)
 {
     const Sherd__V1__SchemaDesc *to = plan_env_find(&d->x->env, slice_str(s->newschema));
-    TRY(s->relation != NULL ? own_relation(d, s->relation)
-                            : own_object(d, s->object_type, s->object));
+    TRY(s->relation != NULL ? permit_opens(d, s) : own_object(d, s->object_type, s->object));
     return to != NULL ? permit_creation(d, to->id) : NULL;
-}
-
-/* The schema of what DROP would find; 0: none. */
-static uint32_t schema_of_dropped(struct ddl *d, PgQuery__ObjectType type, const PgQuery__Node *n)
-{
-    if (type == O(TYPE) || type == O(DOMAIN) || type == O(COLLATION) ||
-        search_type_of_object(type) != 0) {
-        const Sherd__V1__TypeDesc *t = type_object(d, type, n);
-        return t != NULL ? t->schema_id : 0;
-    }
-    if (type != O(TABLE) && type != O(VIEW) && type != O(MATVIEW) && type != O(SEQUENCE) &&
-        type != O(INDEX)) {
-        return 0;
-    }
-    struct type_ref r = type_ref_node(n);
-    const Sherd__V1__IndexDesc *ix;
-    const Sherd__V1__SequenceDesc *q = find_sequence(d, r.schema, r.name);
-    const Sherd__V1__TableDesc *t = type == O(INDEX) ? find_index(d, r.schema, r.name, &ix)
-                                                     : find_any_table(d, r.schema, r.name);
-    return type == O(SEQUENCE) ? (q != NULL ? q->schema_id : 0) : t != NULL ? t->schema_id : 0;
 }
 
 /* A schema's owner may drop all that is in it. */
 static struct status *permit_drop(struct ddl *d, const PgQuery__DropStmt *s)
 {
     for (size_t i = 0; i < s->n_objects; i++) {
-        uint32_t schema = schema_of_dropped(d, s->remove_type, s->objects[i]);
-        if (schema == 0 || status_consume(own(d, ACL_SCHEMA, schema))) {
+        const Sherd__V1__TypeDesc *t = type_object(d, s->remove_type, s->objects[i]);
+        if (t == NULL || status_consume(own(d, ACL_SCHEMA, t->schema_id))) {
             TRY(own_object(d, s->remove_type, s->objects[i]));
         }
     }
@@ -451,31 +324,9 @@ static struct status *permit_create_database(struct ddl *d, const PgQuery__Creat
     return NULL;
 }
 
-static struct status *permit_replace_view(struct ddl *d, const PgQuery__RangeVar *rv)
-{
-    uint32_t schema;
-    TRY(find_creation_schema(d, rv, &schema));
-    const Sherd__V1__TableDesc *t = catalog_table(d->catalog, schema, slice_str(rv->relname));
-    return t != NULL ? own(d, ACL_TABLE, t->id) : NULL;
-}
-
-static uint32_t rights_to_lock(int mode)
-{
-    return mode == MODE_ACCESS_SHARE
-               ? RIGHT_SELECT | RIGHT_MAINTAIN
-               : RIGHT_UPDATE | RIGHT_DELETE | RIGHT_TRUNCATE | RIGHT_MAINTAIN |
-                     (mode == MODE_ROW_EXCLUSIVE ? RIGHT_INSERT : 0);
-}
-
 static struct status *permit_create_table(struct ddl *d, const PgQuery__CreateStmt *s)
 {
-    TRY(may_use_type(d, s->of_typename));
-    return need_relations(d, s->inh_relations, s->n_inh_relations, 0);
-}
-
-static struct status *permit_create_statistics(struct ddl *d, const PgQuery__CreateStatsStmt *s)
-{
-    return need_relations(d, s->relations, s->n_relations, 0);
+    return may_use_type(d, s->of_typename);
 }
 
 static struct status *permit_alter_statistics(struct ddl *d, const PgQuery__AlterStatsStmt *s)
@@ -486,16 +337,6 @@ static struct status *permit_alter_statistics(struct ddl *d, const PgQuery__Alte
 static struct status *permit_create_domain(struct ddl *d, const PgQuery__CreateDomainStmt *s)
 {
     return may_use_type(d, s->type_name);
-}
-
-static struct status *permit_create_view(struct ddl *d, const PgQuery__ViewStmt *s)
-{
-    return s->replace ? permit_replace_view(d, s->view) : NULL;
-}
-
-static struct status *permit_create_index(struct ddl *d, const PgQuery__IndexStmt *s)
-{
-    return own_and_create(d, s->relation);
 }
 
 static struct status *permit_create_schema(struct ddl *d, const PgQuery__CreateSchemaStmt *s)
@@ -532,11 +373,6 @@ static struct status *permit_alter_database_set(struct ddl *d,
     return own_named(d, ACL_DATABASE, s->dbname);
 }
 
-static struct status *permit_alter_sequence(struct ddl *d, const PgQuery__AlterSeqStmt *s)
-{
-    return own_relation(d, s->sequence);
-}
-
 static struct status *permit_alter_enum(struct ddl *d, const PgQuery__AlterEnumStmt *s)
 {
     return own_type(d, type_ref_of(s->type_name, s->n_type_name));
@@ -554,22 +390,7 @@ static struct status *permit_comment(struct ddl *d, const PgQuery__CommentStmt *
 
 static struct status *permit_tie(struct ddl *d, const PgQuery__AlterObjectDependsStmt *s)
 {
-    return own_object(d, s->object_type, tied_object_name(d, s));
-}
-
-static struct status *permit_create_policy(struct ddl *d, const PgQuery__CreatePolicyStmt *s)
-{
-    return own_relation(d, s->table);
-}
-
-static struct status *permit_alter_policy(struct ddl *d, const PgQuery__AlterPolicyStmt *s)
-{
-    return own_relation(d, s->table);
-}
-
-static struct status *permit_refresh(struct ddl *d, const PgQuery__RefreshMatViewStmt *s)
-{
-    return maintain_relation(d, s->relation);
+    return own_object(d, s->object_type, s->object);
 }
 
 static struct status *permit_reindex(struct ddl *d, const PgQuery__ReindexStmt *s)
@@ -581,22 +402,12 @@ static struct status *permit_reindex(struct ddl *d, const PgQuery__ReindexStmt *
         return own(d, ACL_DATABASE, d->x->env.database_id);
     }
     return s->relation != NULL
-               ? maintain_relation(d, s->relation)
+               ? permit_opens(d, s)
                : own_named(d,
                            s->kind == PG_QUERY__REINDEX_OBJECT_TYPE__REINDEX_OBJECT_SCHEMA
                                ? ACL_SCHEMA
                                : ACL_DATABASE,
                            s->name);
-}
-
-static struct status *permit_cluster(struct ddl *d, const PgQuery__ClusterStmt *s)
-{
-    return maintain_relation(d, s->relation);
-}
-
-static struct status *permit_lock(struct ddl *d, const PgQuery__LockStmt *s)
-{
-    return need_relations(d, s->relations, s->n_relations, rights_to_lock(s->mode));
 }
 
 static struct status *permit_later(struct ddl *d, const void *s)
@@ -658,6 +469,7 @@ static struct status *permit_in(const struct permit *p, struct catalog *c)
     ddl_change_init(&trial);
     TRY(acl_need_on(ddl_actor(&trial), ACL_SCHEMA, p->creates_in, RIGHT_CREATE));
     TRY(need_vacuum(ddl_actor(&trial), catalog_table_by_id(c, p->vacuumed)));
+    TRY(opened_check(&trial, p->opened));
     return permit(&trial, p->node);
 }
 
@@ -671,6 +483,9 @@ struct status *permit_again(const struct ddl *d)
 {
     if (!can_lose(d->permit)) {
         return NULL;
+    }
+    if (d->permit->must_open) {
+        return status_new(INTERNAL, "the privileges of %s have not been checked", d->tag);
     }
     TRY(catalog_lease_for_names(d->f, d->router, WITHOUT_LEASE_ASK));
     SCOPED_CATALOG(now, d->router);
@@ -756,7 +571,7 @@ static struct status *run_with_owners_code(struct ddl *d, const PgQuery__Node *n
     const PgQuery__RangeVar *rv = n->node_case == N(INDEX_STMT) ? n->index_stmt->relation : NULL;
     rv = n->node_case == N(ALTER_TABLE_STMT) ? n->alter_table_stmt->relation : rv;
     const Sherd__V1__TableDesc *t = rv != NULL && ddl_is_super(d) && d->x->env.is_replica
-                                        ? find_any_table(d, rv->schemaname, rv->relname)
+                                        ? peek_table(d, rv->schemaname, rv->relname)
                                         : NULL;
     SCOPED_ROLE(owner);
     if (t != NULL && database_is_fenced(d->router, t->database_id)) {
@@ -765,25 +580,29 @@ static struct status *run_with_owners_code(struct ddl *d, const PgQuery__Node *n
     return ddl_run(d, n);
 }
 
+static struct status *permit_first(struct ddl *d, const PgQuery__Node *n)
+{
+    if (catalog_role_by_id(d->catalog, ddl_role(d)) == NULL) {
+        return status_sql(DENIED, "42501", "permission denied: the session has lost its role");
+    }
+    TRY(permit(d, n));
+    TRY(tree_each((ProtobufCMessage *)(uintptr_t)&n->base, see_part, d));
+    return permit_called_names(d, n);
+}
+
 struct status *ddl_run_permitted(struct ddl *d, const PgQuery__Node *n)
 {
     SCOPED_CATALOG(committed, d->router);
     struct catalog *before = d->catalog;
-    if (!ddl_is_super(d)) {
-        if (catalog_role_by_id(d->catalog, ddl_role(d)) == NULL) {
-            return status_sql(DENIED, "42501", "permission denied: the session has lost its role");
-        }
-        TRY(permit(d, n));
-        TRY(tree_each((ProtobufCMessage *)(uintptr_t)&n->base, see_part, d));
-        TRY(permit_called_names(d, n));
-    }
     bool may_add_field = n->node_case == N(ALTER_TABLE_STMT) && d->schema != NULL;
     int mark = d->schema != NULL ? schema_mark(d->schema) : 0;
     struct permit own = {
         .statement = d, .node = n, .at_start = committed, .by = d->x->env.authority};
     struct permit *outer = d->permit;
     d->permit = &own;
-    struct status *st = run_with_owners_code(d, n);
+    struct status *st = ddl_is_super(d) ? NULL : permit_first(d, n);
+    st = st != NULL ? st : run_with_owners_code(d, n);
+    own.must_open = false; /* It has changed nothing without a check. */
     st = st != NULL || has_committed(d, n, mark) ? st : permit_again(d);
     d->permit = outer;
     TRY(st);

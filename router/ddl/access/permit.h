@@ -14,8 +14,10 @@ struct permit {
     const PgQuery__Node *node;
     struct catalog *at_start; /* the committed catalog */
     struct authority by;
-    uint32_t creates_in; /* the schema of its latest new object; or 0 */
-    uint32_t vacuumed;   /* the table that VACUUM or ANALYZE works on; or 0 */
+    struct opened *opened; /* its needs on relations */
+    bool must_open;        /* It has left its check to open.h, which has not made it yet. */
+    uint32_t creates_in;   /* the schema of its latest new object; or 0 */
+    uint32_t vacuumed;     /* the table that VACUUM or ANALYZE works on; or 0 */
 };
 
 /* 42501 if the statement has lost its privilege. All of these pass without d->permit. */

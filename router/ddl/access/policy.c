@@ -18,7 +18,7 @@ static struct status *table_to_change(struct ddl *d, const char *schema, const c
                                       Sherd__V1__TableDesc **out)
 {
     const Sherd__V1__TableDesc *t;
-    TRY(find_table(d, schema, name, false, &t));
+    TRY(find_table(d, schema, name, NEED_OWNER, false, &t));
     return t->materialized != 0 ? status_sql(INVALID, "42809", "\"%s\" is not a table", name)
                                 : copy_table(d, t, out);
 }

@@ -392,13 +392,13 @@ struct status *ddl_create_index(struct ddl *d, const PgQuery__IndexStmt *s)
 {
     d->tag = "CREATE INDEX";
     const Sherd__V1__TableDesc *t;
-    t = find_any_table(d, s->relation->schemaname, s->relation->relname);
-    if (t != NULL && table_has_view(t)) {
+    TRY(find_table_or_view(d, s->relation->schemaname, s->relation->relname,
+                           s->isconstraint ? NEED_NOTHING : NEED_OWNER | NEED_CREATE, false, &t));
+    if (table_has_view(t)) {
         return status_detail(
             status_sql(INVALID, "42809", "cannot create index on relation \"%s\"", t->name),
             "This operation is not supported for views.");
     }
-    TRY(find_table(d, s->relation->schemaname, s->relation->relname, false, &t));
     TRY(check_nothing_pending(d, t, "CREATE INDEX"));
     if (!s->isconstraint) { /* ALTER TABLE has done it. */
         outlook_expect_family(d, t);

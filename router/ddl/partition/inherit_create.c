@@ -18,8 +18,8 @@ struct status *inherit_begin(struct ddl *d, Sherd__V1__TableDesc *t, const PgQue
     t->inherits = ARENA_ARRAY(d->a, uint32_t, s->n_inh_relations);
     for (size_t i = 0; i < s->n_inh_relations; i++) {
         const PgQuery__RangeVar *rv = s->inh_relations[i]->range_var;
-        const Sherd__V1__TableDesc *parent = find_any_table(d, rv->schemaname, rv->relname);
-        TRY(parent == NULL ? find_table(d, rv->schemaname, rv->relname, false, &parent) : NULL);
+        const Sherd__V1__TableDesc *parent = NULL;
+        TRY(find_table_or_view(d, rv->schemaname, rv->relname, NEED_OWNER, false, &parent));
         TRY(inherit_may_link(d, t, parent, true));
         TRY(ddl_touch(d, parent));
         t->inherits[t->n_inherits++] = parent->id;

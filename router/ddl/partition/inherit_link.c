@@ -230,8 +230,7 @@ static struct status *find_parent(struct ddl *d, const Sherd__V1__TableDesc *t,
     if (t->parent_id != 0) {
         return status_sql(INVALID, "42809", "cannot change inheritance of a partition");
     }
-    *out = find_any_table(d, rv->schemaname, rv->relname);
-    return *out == NULL ? find_table(d, rv->schemaname, rv->relname, false, out) : NULL;
+    return find_table_or_view(d, rv->schemaname, rv->relname, NEED_NOTHING, false, out);
 }
 
 struct status *inherit_add_parent(struct ddl *d, const Sherd__V1__TableDesc *t,

@@ -150,20 +150,20 @@ struct status *partition_begin(struct ddl *d, Sherd__V1__TableDesc *t, const PgQ
 {
     PgQuery__RangeVar *rv = s->inh_relations[0]->range_var;
     const Sherd__V1__TableDesc *parent;
-    TRY(find_table(d, rv->schemaname, rv->relname, false, &parent));
+    TRY(find_table(d, rv->schemaname, rv->relname, NEED_OWNER, false, &parent));
     TRY(check_lifetimes(d, "create", parent, t));
     if (!table_is_partitioned(parent)) {
         return status_sql(INVALID, "42P17", "\"%s\" is not partitioned", parent->name);
     }
     TRY(ddl_touch(d, parent));
-    return like_parent(d, t, rv);
+    return like_parent(d, t, parent);
 }
 
 struct status *partition_finish(struct ddl *d, uint32_t table_id, const PgQuery__CreateStmt *s)
 {
     const PgQuery__RangeVar *rv = s->inh_relations[0]->range_var;
-    const Sherd__V1__TableDesc *parent = find_any_table(d, rv->schemaname, rv->relname),
-                               *t = table_now(d, table_id);
+    const Sherd__V1__TableDesc *parent = NULL, *t = table_now(d, table_id);
+    TRY(find_table(d, rv->schemaname, rv->relname, NEED_OWNER, false, &parent));
     Sherd__V1__PartitionBound *bound;
     TRY(partition_bound_from_def(d, parent, t->name, s->partbound, &bound));
     return join(d, parent, t, bound);
@@ -193,7 +193,7 @@ static struct status *find_operand(struct ddl *d, const Sherd__V1__TableDesc *pa
     if (!table_is_partitioned(parent)) {
         return status_sql(INVALID, "42P17", "table \"%s\" is not partitioned", parent->name);
     }
-    TRY(find_table(d, c->name->schemaname, c->name->relname, false, out));
+    TRY(find_table(d, c->name->schemaname, c->name->relname, NEED_OWNER, false, out));
     if ((*out)->materialized != 0) {
         return status_sql(INVALID, "42809", "\"%s\" is not a table", (*out)->name);
     }

@@ -373,14 +373,16 @@ static struct status *complete_upwards(struct ddl *d, uint32_t table_id, uint32_
 struct status *partition_attach_index(struct ddl *d, const struct relation *r,
                                       const PgQuery__PartitionCmd *c)
 {
-    const Sherd__V1__IndexDesc *ix = NULL;
-    const Sherd__V1__TableDesc *t = find_index(d, c->name->schemaname, c->name->relname, &ix);
+    struct relation part;
+    TRY(open_relation(d, c->name->schemaname, c->name->relname, AN_INDEX, NEED_OWNER, &part));
+    const Sherd__V1__IndexDesc *ix = part.index;
+    const Sherd__V1__TableDesc *t = part.table;
     if (!table_is_partitioned(r->table) || c->bound != NULL) {
         return status_sql(INVALID, "42P17", "\"%s\" is not a partitioned %s", r->index->name,
                           c->bound != NULL ? "table" : "index");
     }
     if (t == NULL) {
-        return find_any_table(d, c->name->schemaname, c->name->relname) != NULL
+        return peek_table(d, c->name->schemaname, c->name->relname) != NULL
                    ? status_sql(INVALID, "42P17", "\"%s\" is not an index", c->name->relname)
                    : missing_relation(d, c->name->relname, false);
     }

@@ -236,7 +236,8 @@ static struct status *name_tables(struct members *m, const PgQuery__PublicationT
     if (!relation_by_name(&d->x->env, rv->schemaname[0] != '\0' ? rv->schemaname : NULL,
                           rv->relname, &r) ||
         r.index != NULL) {
-        return find_table(d, rv->schemaname, rv->relname, false, &t); /* It has the error. */
+        return find_table(d, rv->schemaname, rv->relname, NEED_NOTHING, false,
+                          &t); /* It has the error. */
     }
     if (r.table == NULL) {
         return cannot_add(rv->relname, r.sequence != NULL ? "sequences" : "system tables");

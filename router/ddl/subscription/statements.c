@@ -283,7 +283,7 @@ static struct status *subscribe_table(struct ddl *d, const subscription *sub,
                                       Sherd__V1__SubscribedTable **out)
 {
     const Sherd__V1__TableDesc *t = NULL;
-    struct status *st = find_table(d, p->schema, p->name, false, &t);
+    struct status *st = find_table(d, p->schema, p->name, NEED_NOTHING, false, &t);
     if (st != NULL) {
         return status_hint(st, "The source publishes this table. Create it here first.");
     }

@@ -44,7 +44,7 @@ struct status *index_add_locked(struct ddl *d, Sherd__V1__TableDesc *t,
 /* like.c: a new partition gets the columns and the primary key of its parent; a table that is there
  * gets an index like one of src. */
 struct status *like_parent(struct ddl *d, Sherd__V1__TableDesc *t,
-                           PgQuery__RangeVar *parent) STATUS_MUST_CHECK;
+                           const Sherd__V1__TableDesc *src) STATUS_MUST_CHECK;
 struct status *like_index(struct ddl *d, const Sherd__V1__TableDesc *old,
                           const Sherd__V1__TableDesc *src, const Sherd__V1__IndexDesc *from,
                           uint32_t *out_oid) STATUS_MUST_CHECK;

@@ -605,16 +605,16 @@ struct status *ddl_alter_table(struct ddl *d, const PgQuery__AlterTableStmt *s)
              : s->objtype == PG_QUERY__OBJECT_TYPE__OBJECT_INDEX    ? "ALTER INDEX"
                                                                     : "ALTER TABLE";
     const PgQuery__RangeVar *rv = s->relation;
-    const char *schema =
-        rv->schemaname != NULL && rv->schemaname[0] != '\0' ? rv->schemaname : NULL;
+    struct relation r;
+    TRY(open_relation(d, rv->schemaname, rv->relname, ANY_RELATION, NEED_OWNER, &r));
+    uint32_t oid = relation_oid(&r);
     const PgQuery__AlterTableCmd **cmds = in_passes(d, s);
     const struct catalog *first = d->catalog;
     d->new_columns = NULL; /* An earlier attempt may have failed among them. */
     uint64_t mark = row_trail_mark_rekeyings(d->x->deferred);
     for (size_t i = 0; i < s->n_cmds; i++) {
         const PgQuery__AlterTableCmd *c = cmds[i];
-        struct relation r;
-        if (!relation_by_name(&d->x->env, schema, rv->relname, &r)) {
+        if (oid == 0 || (i > 0 && !relation_by_oid(d->catalog, d->x->env.database_id, oid, d->a, &r))) {
             return missing_relation(d, rv->relname, s->missing_ok);
         }
         if (r.system != NULL) {

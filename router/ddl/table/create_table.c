@@ -1,5 +1,6 @@
 /* CREATE TABLE: columns and constraints. The primary key is index 1. */
 #include "constraints.h"
+#include "ddl/access/access.h"
 #include "ddl/ddl.h"
 #include "ddl/literals.h"
 #include "ddl/package/members.h"
@@ -150,6 +151,19 @@ static bool has_columns(const Sherd__V1__IndexDesc *ix, const Sherd__V1__Constra
         is_same = has;
     }
     return is_same;
+}
+
+static struct status *may_refer(struct ddl *d, const Sherd__V1__TableDesc *ref,
+                                const Sherd__V1__ConstraintDesc *k)
+{
+    struct acl_object o = acl_of_table(d->catalog, ref);
+    for (size_t i = 0; !d->runs_own_statement && i < k->n_ref_ordinals; i++) {
+        uint32_t attnum = ref->columns[k->ref_ordinals[i]]->attnum;
+        if ((acl_held_on_column(ddl_actor(d), &o, attnum).rights & RIGHT_REFERENCES) == 0) {
+            return acl_denied(&o);
+        }
+    }
+    return NULL;
 }
 
 static struct status *find_referenced_key(struct ddl *d, const Sherd__V1__TableDesc *ref,
@@ -358,8 +372,7 @@ static struct status *foreign_key(struct ddl *d, Sherd__V1__TableDesc *t,
     }
     const Sherd__V1__TableDesc *ref;
     const Sherd__V1__SchemaDesc *in = plan_env_find(&d->x->env, slice_str(c->pktable->schemaname));
-    const Sherd__V1__TableDesc *found =
-        find_any_table(d, c->pktable->schemaname, c->pktable->relname);
+    const Sherd__V1__TableDesc *found = peek_table(d, c->pktable->schemaname, c->pktable->relname);
     bool is_here = in != NULL ? in->id == t->schema_id
                               : found == NULL || t->schema_id == plan_env_schema(&d->x->env) ||
                                     table_is_temporary(d, t);
@@ -368,12 +381,14 @@ static struct status *foreign_key(struct ddl *d, Sherd__V1__TableDesc *t,
     if (is_self) {
         ref = t;
     } else {
-        TRY(find_table(d, c->pktable->schemaname, c->pktable->relname, false, &ref));
+        TRY(find_table(d, c->pktable->schemaname, c->pktable->relname, NEED_NOTHING, false, &ref));
     }
     TRY(temporary_may_refer(d, t, ref));
     Sherd__V1__ConstraintDesc k = SHERD__V1__CONSTRAINT_DESC__INIT;
     TRY(tuning_may_refer(d, t, ref));
     TRY(find_referenced_key(d, ref, c, &k));
+    TRY(ref->id == t->id && (is_self || schema_is_new(d->schema, t->id)) ? NULL
+                                                                         : may_refer(d, ref, &k));
     size_t n = c->n_fk_attrs;
     k.ordinals = ARENA_ARRAY(d->a, uint32_t, n + 1);
     k.n_ordinals = n;

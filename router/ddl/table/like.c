@@ -30,9 +30,8 @@ enum { /* of the grammar's options */
 static struct status *find_source(struct ddl *d, const PgQuery__TableLikeClause *l,
                                   const Sherd__V1__TableDesc **out)
 {
-    *out = find_any_table(d, l->relation->schemaname, l->relation->relname);
-    return *out != NULL ? NULL
-                        : find_table(d, l->relation->schemaname, l->relation->relname, false, out);
+    return find_table_or_view(d, l->relation->schemaname, l->relation->relname, RIGHT_SELECT, false,
+                              out);
 }
 
 /* A sequence that counts as the other one does. */
@@ -84,11 +83,10 @@ static Sherd__V1__ColumnDesc *copy_column(struct ddl *d, Sherd__V1__TableDesc *t
     return c;
 }
 
-struct status *like_columns(struct ddl *d, Sherd__V1__TableDesc *t,
-                            const PgQuery__TableLikeClause *l)
+static struct status *copy_columns(struct ddl *d, Sherd__V1__TableDesc *t,
+                                   const Sherd__V1__TableDesc *src,
+                                   const PgQuery__TableLikeClause *l)
 {
-    const Sherd__V1__TableDesc *src;
-    TRY(find_source(d, l, &src));
     for (size_t i = 0; i < src->n_columns; i++) {
         const Sherd__V1__ColumnDesc *from = src->columns[i];
         if (!column_is_visible(src, from)) {
@@ -166,6 +164,14 @@ static struct status *copy_key(struct ddl *d, Sherd__V1__TableDesc *t,
     return NULL;
 }
 
+struct status *like_columns(struct ddl *d, Sherd__V1__TableDesc *t,
+                            const PgQuery__TableLikeClause *l)
+{
+    const Sherd__V1__TableDesc *src;
+    TRY(find_source(d, l, &src));
+    return copy_columns(d, t, src, l);
+}
+
 struct status *like_constraints(struct ddl *d, Sherd__V1__TableDesc *t,
                                 const PgQuery__TableLikeClause *l)
 {
@@ -193,13 +199,10 @@ struct status *like_constraints(struct ddl *d, Sherd__V1__TableDesc *t,
     return NULL;
 }
 
-struct status *like_parent(struct ddl *d, Sherd__V1__TableDesc *t, PgQuery__RangeVar *parent)
+struct status *like_parent(struct ddl *d, Sherd__V1__TableDesc *t, const Sherd__V1__TableDesc *src)
 {
-    const PgQuery__TableLikeClause l = {.relation = parent,
-                                        .options = DEFAULTS | GENERATED | STORAGE | COMPRESSION};
-    const Sherd__V1__TableDesc *src;
-    TRY(find_source(d, &l, &src));
-    TRY(like_columns(d, t, &l));
+    const PgQuery__TableLikeClause l = {.options = DEFAULTS | GENERATED | STORAGE | COMPRESSION};
+    TRY(copy_columns(d, t, src, &l));
     return src->hidden_primary_key ? NULL : copy_key(d, t, src, src->indexes[0]);
 }
 

@@ -73,7 +73,7 @@ static enum table_mode command_mode(const PgQuery__AlterTableCmd *c, bool is_vie
 
 static enum table_mode alter_table_mode(struct ddl *d, const PgQuery__AlterTableStmt *s)
 {
-    const Sherd__V1__TableDesc *t = find_any_table(d, s->relation->schemaname, s->relation->relname);
+    const Sherd__V1__TableDesc *t = peek_table(d, s->relation->schemaname, s->relation->relname);
     enum table_mode mode = TABLE_SHARE_UPDATE_EXCLUSIVE;
     for (size_t i = 0; i < s->n_cmds; i++) {
         enum table_mode m = command_mode(s->cmds[i]->alter_table_cmd, t != NULL && table_has_view(t));
@@ -84,10 +84,9 @@ static enum table_mode alter_table_mode(struct ddl *d, const PgQuery__AlterTable
 
 static bool renames_index(struct ddl *d, const PgQuery__RenameStmt *s)
 {
-    const Sherd__V1__IndexDesc *ix = NULL;
     return s->rename_type == PG_QUERY__OBJECT_TYPE__OBJECT_INDEX &&
-           find_any_table(d, s->relation->schemaname, s->relation->relname) == NULL &&
-           find_index(d, s->relation->schemaname, s->relation->relname, &ix) != NULL;
+           peek_table(d, s->relation->schemaname, s->relation->relname) == NULL &&
+           peek_relation(d, s->relation->schemaname, s->relation->relname, AN_INDEX).index != NULL;
 }
 
 enum table_mode statement_lock_mode(struct ddl *d, const PgQuery__Node *n)
@@ -288,6 +287,14 @@ static struct status *refuse_relation(struct ddl *d, const PgQuery__RangeVar *rv
                                             r.index != NULL ? "indexes" : "sequences");
 }
 
+static uint32_t rights_to_lock(int mode)
+{
+    return mode == TABLE_ACCESS_SHARE
+               ? RIGHT_SELECT | RIGHT_MAINTAIN
+               : RIGHT_UPDATE | RIGHT_DELETE | RIGHT_TRUNCATE | RIGHT_MAINTAIN |
+                     (mode == TABLE_ROW_EXCLUSIVE ? RIGHT_INSERT : 0);
+}
+
 struct status *ddl_lock(struct ddl *d, const PgQuery__LockStmt *s)
 {
     d->tag = "LOCK TABLE";
@@ -298,7 +305,7 @@ struct status *ddl_lock(struct ddl *d, const PgQuery__LockStmt *s)
         const PgQuery__RangeVar *rv = s->relations[i]->range_var;
         const Sherd__V1__TableDesc *room[256], **tables = room;
         int n = 1;
-        tables[0] = find_any_table(d, rv->schemaname, rv->relname);
+        TRY(open_table(d, rv->schemaname, rv->relname, rights_to_lock(s->mode), &tables[0]));
         if (tables[0] == NULL) {
             TRY(refuse_relation(d, rv));
             continue; /* a system relation: nobody changes it */

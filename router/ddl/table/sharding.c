@@ -135,11 +135,11 @@ static struct status *near_table(struct ddl *d, const struct wanted *w,
     const char *dot = strrchr(w->colocate, '.'), *name = dot != NULL ? dot + 1 : w->colocate;
     const char *schema =
         dot != NULL ? arena_strndup(d->a, w->colocate, (size_t)(dot - w->colocate)) : NULL;
-    if (find_any_table(d, schema, name) == NULL && strchr(w->colocate, '"') != NULL) {
+    if (peek_table(d, schema, name) == NULL && strchr(w->colocate, '"') != NULL) {
         TRY(name_split(d->a, slice_str(w->colocate), &schema, &name));
     }
     const Sherd__V1__TableDesc *near;
-    TRY(find_table(d, schema, name, false, &near));
+    TRY(find_table(d, schema, name, RIGHT_REFERENCES, false, &near)); /* It cannot be dropped then. */
     const Sherd__V1__TableDesc *root = catalog_table_by_id(
         d->catalog, near->colocate_with != 0 ? near->colocate_with : near->colocate_later_id);
     if (root != NULL) {

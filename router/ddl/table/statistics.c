@@ -244,7 +244,7 @@ static struct status *create(struct ddl *d, const PgQuery__CreateStatsStmt *c)
     name.schemaname =
         arena_strdup(d->a, c->n_defnames > 1 ? node_str(c->defnames[c->n_defnames - 2]) : "");
     TRY(c->n_defnames > 0 ? find_creation_schema(d, &name, &s->schema_id) : NULL);
-    TRY(find_table(d, from->schemaname, from->relname, false, &old));
+    TRY(find_table(d, from->schemaname, from->relname, NEED_OWNER, false, &old));
     if (c->n_defnames == 0) {
         s->schema_id = old->schema_id;
         s->name = default_name(d, old, c);

@@ -196,8 +196,7 @@ struct status *ddl_truncate(struct ddl *d, const PgQuery__TruncateStmt *s)
     for (size_t i = 0; i < s->n_relations; i++) {
         const PgQuery__RangeVar *rv = s->relations[i]->range_var;
         const Sherd__V1__TableDesc *t;
-        TRY(find_table(d, rv->schemaname, rv->relname, false, &t));
-        TRY(acl_need_on(ddl_actor(d), ACL_TABLE, t->id, RIGHT_TRUNCATE));
+        TRY(find_table(d, rv->schemaname, rv->relname, RIGHT_TRUNCATE, false, &t));
         struct status *warning = reference_change_warning(d->catalog, t);
         if (warning != NULL) {
             env_notice(&d->x->env, warning, "WARNING");

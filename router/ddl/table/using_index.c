@@ -110,8 +110,7 @@ static const Sherd__V1__IndexDesc *own_index(const Sherd__V1__TableDesc *t, cons
 
 static struct status *no_own_index(struct ddl *d, const Sherd__V1__TableDesc *t, const char *name)
 {
-    const Sherd__V1__IndexDesc *elsewhere = NULL;
-    return find_index(d, NULL, name, &elsewhere) != NULL
+    return peek_relation(d, NULL, name, AN_INDEX).index != NULL
                ? status_sql(INVALID, "55000", "index \"%s\" does not belong to table \"%s\"", name,
                             t->name)
                : status_sql(NOT_FOUND, "42704", "index \"%s\" does not exist", name);

@@ -94,8 +94,7 @@ static const Sherd__V1__TableDesc *online_table(struct ddl *d, const PgQuery__No
                         c->def->constraint->n_keys > 0;
         rv = placing > 0 || adds_key ? n->alter_table_stmt->relation : NULL;
     }
-    const Sherd__V1__TableDesc *t =
-        rv != NULL ? find_any_table(d, rv->schemaname, rv->relname) : NULL;
+    const Sherd__V1__TableDesc *t = rv != NULL ? peek_table(d, rv->schemaname, rv->relname) : NULL;
     return t != NULL && t->n_indexes > 0 && t->partition_key == NULL ? t : NULL;
 }
 

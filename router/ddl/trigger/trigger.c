@@ -219,7 +219,7 @@ struct status *trigger_remove(struct ddl *d, Sherd__V1__TableDesc *t, uint32_t o
 static struct status *find_relation(struct ddl *d, struct type_ref name,
                                     const Sherd__V1__TableDesc **out)
 {
-    *out = find_any_table(d, name.schema, name.name);
+    TRY(open_table(d, name.schema, name.name, NEED_OWNER, out));
     if (*out != NULL) {
         return NULL;
     }

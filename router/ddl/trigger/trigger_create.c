@@ -315,7 +315,7 @@ static struct status *set_constraint(struct ddl *d, const PgQuery__CreateTrigStm
         return NULL;
     }
     const Sherd__V1__TableDesc *from = NULL;
-    TRY(find_table(d, s->constrrel->schemaname, s->constrrel->relname, false, &from));
+    TRY(find_table(d, s->constrrel->schemaname, s->constrrel->relname, NEED_NOTHING, false, &from));
     TRY(acl_need_on(ddl_actor(d), ACL_TABLE, from->id, RIGHT_TRIGGER));
     trigger->from_table_id = from->id;
     return ddl_use_tables(d, &from, 1);

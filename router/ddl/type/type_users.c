@@ -262,7 +262,7 @@ struct status *type_drop(struct ddl *d, const PgQuery__DropStmt *s)
         }
         const Sherd__V1__TypeDesc *t;
         struct status *st = type_ref_find(d, r, &t);
-        const Sherd__V1__TableDesc *table = st != NULL ? find_any_table(d, r.schema, r.name) : NULL;
+        const Sherd__V1__TableDesc *table = st != NULL ? peek_table(d, r.schema, r.name) : NULL;
         if (table != NULL) {
             const char *kind = table_has_view(table) ? "view" : "table";
             status_free(st);

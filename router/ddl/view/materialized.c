@@ -33,7 +33,7 @@ static struct status *put_form(struct ddl *d, uint32_t id, char *sql, uint32_t m
 struct status *materialized_create(struct ddl *d, const char *schema, const char *name, char *sql,
                                    bool with_data)
 {
-    const Sherd__V1__TableDesc *t = find_any_table(d, schema, name);
+    const Sherd__V1__TableDesc *t = peek_table(d, schema, name);
     uint64_t n = 0;
     uint32_t id = t->id;
     TRY(with_data ? fill_from_query(d, table_ref(d, t), sql, &n) : NULL);
@@ -64,7 +64,8 @@ struct status *ddl_refresh(struct ddl *d, const PgQuery__RefreshMatViewStmt *s)
 {
     d->tag = "REFRESH MATERIALIZED VIEW";
     const PgQuery__RangeVar *rv = s->relation;
-    const Sherd__V1__TableDesc *t = find_any_table(d, rv->schemaname, rv->relname);
+    const Sherd__V1__TableDesc *t = NULL;
+    TRY(open_table(d, rv->schemaname, rv->relname, NEED_MAINTAIN, &t));
     if (t == NULL) {
         return missing_relation(d, rv->relname, false);
     }

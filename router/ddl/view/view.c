@@ -259,7 +259,7 @@ static struct status *define(struct ddl *d, const PgQuery__ViewStmt *s, Sherd__V
     t->owner = arena_strndup(d->a, d->x->env.user.data, d->x->env.user.len);
     TRY(view_text_of(d, s->query, &t->view_sql));
     TRY(view_columns(d, s, t->view_sql, t));
-    const Sherd__V1__TableDesc *old = s->replace ? find_any_table(d, where.schemaname, where.relname) : NULL;
+    const Sherd__V1__TableDesc *old = s->replace ? peek_table(d, where.schemaname, where.relname) : NULL;
     for (size_t i = 0; i < t->n_columns; i++) {
         const Sherd__V1__ColumnDesc *c = t->columns[i];
         bool is_kept = old != NULL && i < old->n_columns && old->columns[i]->type == c->type;
@@ -284,6 +284,7 @@ struct status *ddl_create_view(struct ddl *d, const PgQuery__ViewStmt *s)
     const Sherd__V1__TableDesc *old =
         catalog_table(d->catalog, schema, slice_str(s->view->relname));
     bool is_view = old != NULL && table_has_view(old);
+    TRY(s->replace ? open_found(d, &(struct relation){.table = old}, NEED_OWNER) : NULL);
     if (relation_exists(d, schema, s->view->relname) && !(s->replace && is_view)) {
         return s->replace && old != NULL
                    ? status_sql(INVALID, "42809", "\"%s\" is not a view", s->view->relname)

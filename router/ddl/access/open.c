@@ -1,0 +1,151 @@
+/* See open.h. */
+#include "open.h"
+
+#include "access.h"
+#include "permit.h"
+
+static bool find_in_schema(const struct catalog *c, uint32_t schema, struct slice name,
+                           enum relation_kind kind, struct relation *out)
+{
+    if (kind == A_SEQUENCE) {
+        out->sequence = catalog_sequence(c, schema, name);
+    } else if (kind == AN_INDEX) {
+        const Sherd__V1__IndexDesc *ix = NULL;
+        out->table = catalog_index(c, schema, name, &ix);
+        out->index = out->table != NULL ? ix : NULL;
+    } else {
+        out->table = catalog_table(c, schema, name);
+    }
+    return relation_oid(out) != 0;
+}
+
+static const Sherd__V1__SchemaDesc *schema_named(const struct ddl *d, const char *name)
+{
+    return name != NULL && name[0] != '\0' ? plan_env_find(&d->x->env, slice_str(name)) : NULL;
+}
+
+struct relation peek_relation(const struct ddl *d, const char *schema, const char *name,
+                              enum relation_kind kind)
+{
+    const struct plan_env *env = &d->x->env;
+    bool is_qualified = schema != NULL && schema[0] != '\0';
+    const Sherd__V1__SchemaDesc *s = schema_named(d, schema);
+    struct relation r = {0};
+    if (kind == ANY_RELATION) {
+        return relation_by_name(env, is_qualified ? schema : NULL, name, &r) ? r
+                                                                             : (struct relation){0};
+    }
+    int count = is_qualified ? s != NULL : env->search_path_count;
+    for (int i = 0; i < count; i++) {
+        if (find_in_schema(d->catalog, s != NULL ? s->id : env->search_path[i], slice_str(name),
+                           kind, &r)) {
+            break;
+        }
+    }
+    return r;
+}
+
+static struct status *use_schema(struct ddl *d, uint32_t id)
+{
+    return id == d->x->env.temp_schema ? NULL
+                                       : acl_need_on(ddl_actor(d), ACL_SCHEMA, id, RIGHT_USAGE);
+}
+
+/* Of an index, its table's privileges count. */
+static struct status *check(struct ddl *d, const struct relation *r, uint32_t need)
+{
+    struct actor a = ddl_actor(d);
+    struct acl_object o = acl_of_relation(&d->x->env, r);
+    if (need == NEED_DROP && r->system == NULL &&
+        !status_consume(
+            acl_need_owner(a, acl_of(a.catalog, a.database, ACL_SCHEMA, relation_schema(r))))) {
+        return NULL;
+    }
+    TRY(r->system == NULL ? use_schema(d, relation_schema(r)) : NULL);
+    if (need == NEED_MAINTAIN && r->table != NULL) {
+        return acl_may_maintain(a, r->table) ? NULL
+               : d->x->env.is_postgres_17    ? acl_denied(&o)
+                                             : acl_need_owner(a, o);
+    }
+    TRY(need >= NEED_OWNER ? acl_need_owner(a, o) : acl_need(a, o, need));
+    return (need & NEED_CREATE) != 0 ? permit_creation(d, relation_schema(r)) : NULL;
+}
+
+struct status *open_found(struct ddl *d, const struct relation *r, uint32_t need)
+{
+    if (need == NEED_NOTHING || d->runs_own_statement) {
+        return NULL;
+    }
+    if (d->permit != NULL) {
+        d->permit->must_open = false;
+    }
+    if (relation_oid(r) == 0) {
+        return NULL;
+    }
+    if (d->permit != NULL) {
+        struct opened *o = ARENA_NEW(d->permit->statement->a, struct opened);
+        *o = (struct opened){d->permit->opened, relation_oid(r), need};
+        d->permit->opened = o;
+    }
+    return ddl_is_super(d) ? NULL : check(d, r, need);
+}
+
+struct status *open_relation(struct ddl *d, const char *schema, const char *name,
+                             enum relation_kind kind, uint32_t need, struct relation *out)
+{
+    *out = peek_relation(d, schema, name, kind);
+    if (relation_oid(out) != 0 || need == NEED_NOTHING || d->runs_own_statement) {
+        return open_found(d, out, need);
+    }
+    /* As in PostgreSQL, a lack of privileges is reported before a wrong kind or a missing name. */
+    const Sherd__V1__SchemaDesc *s = schema_named(d, schema);
+    struct relation other = peek_relation(d, schema, name, ANY_RELATION);
+    TRY(s != NULL && relation_oid(&other) == 0 ? use_schema(d, s->id) : NULL);
+    return open_found(d, &other, need);
+}
+
+struct status *open_table(struct ddl *d, const char *schema, const char *name, uint32_t need,
+                          const Sherd__V1__TableDesc **out)
+{
+    struct relation r;
+    TRY(open_relation(d, schema, name, A_TABLE_OR_VIEW, need, &r));
+    *out = r.table;
+    return NULL;
+}
+
+struct status *find_table_or_view(struct ddl *d, const char *schema, const char *name,
+                                  uint32_t need, bool missing_ok, const Sherd__V1__TableDesc **out)
+{
+    TRY(open_table(d, schema, name, need, out));
+    if (*out != NULL) {
+        return NULL;
+    }
+    struct relation other = peek_relation(d, schema, name, ANY_RELATION);
+    if (other.table != NULL || other.sequence != NULL) {
+        return status_sql(INVALID, "42809", "\"%s\" is not a table", name);
+    }
+    bool is_qualified = schema != NULL && schema[0] != '\0';
+    return missing_ok ? NULL
+                      : status_sql(NOT_FOUND, "42P01", "relation \"%s%s%s\" does not exist",
+                                   is_qualified ? schema : "", is_qualified ? "." : "", name);
+}
+
+struct status *find_table(struct ddl *d, const char *schema, const char *name, uint32_t need,
+                          bool missing_ok, const Sherd__V1__TableDesc **out)
+{
+    TRY(find_table_or_view(d, schema, name, need, missing_ok, out));
+    return *out != NULL && table_has_view(*out)
+               ? status_sql(INVALID, "42809", "\"%s\" is not a table", name)
+               : NULL;
+}
+
+struct status *opened_check(struct ddl *d, const struct opened *list)
+{
+    for (const struct opened *o = list; o != NULL; o = o->next) {
+        struct relation r;
+        if (relation_by_oid(d->catalog, d->x->env.database_id, o->oid, d->a, &r)) {
+            TRY(check(d, &r, o->need));
+        }
+    }
+    return NULL;
+}

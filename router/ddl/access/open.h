@@ -1,0 +1,59 @@
+/*
+ * Opening a relation for a schema change: one function resolves the name and checks the privilege, so a
+ * statement cannot check one relation and change another. The need is kept by the relation's id, and
+ * checked again when the statement has got its locks (permit.h).
+ */
+#ifndef ROUTER_DDL_ACCESS_OPEN_H
+#define ROUTER_DDL_ACCESS_OPEN_H
+
+#include "catalog/acl.h"
+#include "catalog/objects.h"
+
+struct ddl;
+
+/* What a statement needs on a relation: these, or else any one of some RIGHT_ bits. 0 is refused. */
+enum {
+    NEED_OWNER = RIGHT_END,
+    NEED_DROP = RIGHT_END << 1,     /* to own the relation or its schema */
+    NEED_MAINTAIN = RIGHT_END << 2, /* to own it, or to have MAINTAIN */
+    NEED_CREATE = RIGHT_END << 3,   /* in addition: CREATE on its schema */
+    NEED_NOTHING = RIGHT_END << 4,  /* The caller checks, or only reads the definition. */
+};
+
+enum relation_kind { ANY_RELATION, A_TABLE_OR_VIEW, A_SEQUENCE, AN_INDEX };
+
+/* The first relation of that kind on the search path, or in `schema` unless that is NULL or empty.
+ * *out is zeroed if there is none. */
+struct status *open_relation(struct ddl *d, const char *schema, const char *name,
+                             enum relation_kind kind, uint32_t need,
+                             struct relation *out) STATUS_MUST_CHECK;
+/* A table or a view; NULL if there is none. */
+struct status *open_table(struct ddl *d, const char *schema, const char *name, uint32_t need,
+                          const Sherd__V1__TableDesc **out) STATUS_MUST_CHECK;
+/* The same, but 42P01 if there is none and not missing_ok, and 42809 for another kind of relation. */
+struct status *find_table_or_view(struct ddl *d, const char *schema, const char *name,
+                                  uint32_t need, bool missing_ok,
+                                  const Sherd__V1__TableDesc **out) STATUS_MUST_CHECK;
+/* The same, but a view gives 42809 too. */
+struct status *find_table(struct ddl *d, const char *schema, const char *name, uint32_t need,
+                          bool missing_ok, const Sherd__V1__TableDesc **out) STATUS_MUST_CHECK;
+/* Checks and keeps the need on a relation that the statement has found otherwise. */
+struct status *open_found(struct ddl *d, const struct relation *r, uint32_t need) STATUS_MUST_CHECK;
+/* Without a check, for a message or a lock mode. */
+struct relation peek_relation(const struct ddl *d, const char *schema, const char *name,
+                              enum relation_kind kind);
+static inline const Sherd__V1__TableDesc *peek_table(const struct ddl *d, const char *schema,
+                                                     const char *name)
+{
+    return peek_relation(d, schema, name, A_TABLE_OR_VIEW).table;
+}
+
+/* A need of the running statement. */
+struct opened {
+    struct opened *next;
+    uint32_t oid, need;
+};
+/* Whether d's role has the needs in d's catalog. Relations that it lacks pass. */
+struct status *opened_check(struct ddl *d, const struct opened *list) STATUS_MUST_CHECK;
+
+#endif
