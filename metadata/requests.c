@@ -326,13 +326,21 @@ struct sequence_op {
     uint32_t count;
     uint64_t given_ns; /* No earlier request has got a block after this time. */
     struct sequence_grant grant;
-    uint64_t holder, owner;
+    uint64_t owner;
 };
 
 /* a + b when it fits. */
 static bool add_fits(int64_t a, int64_t b, int64_t *out)
 {
     return !__builtin_add_overflow(a, b, out);
+}
+
+/* False if the value that follows `state` lies outside the bounds. */
+static bool next_fits(const Sherd__V1__SequenceDesc *d, const Sherd__V1__SequenceState *state,
+                      int64_t *out)
+{
+    int64_t inc = d->increment == 0 ? 1 : d->increment;
+    return add_fits(state->last, state->called ? inc : 0, out) && *out >= d->min && *out <= d->max;
 }
 
 /* The next values of a sequence that stands at `state`: how many of `want` there are, from
@@ -343,12 +351,8 @@ static struct status *sequence_next(const Sherd__V1__SequenceDesc *d,
                                     int64_t *out_first, uint32_t *out_count)
 {
     int64_t inc = d->increment == 0 ? 1 : d->increment;
-    int64_t value = state->last;
-    bool fits = true;
-    if (state->called) {
-        fits = add_fits(value, inc, &value);
-    }
-    if (!fits || value > d->max || value < d->min) {
+    int64_t value = 0;
+    if (!next_fits(d, state, &value)) {
         if (!d->cycle) {
             return sequence_bounds_error(d, state->last);
         }
@@ -423,6 +427,7 @@ static struct status *sequence_step(struct sequence_op *op, struct meta_batch *b
     const Sherd__V1__SequenceDesc *d = message;
     uint64_t altered_at = e->mod_revision;
     bool is_altered = false;
+    uint64_t open_ticket = 0; /* of the last block, if its rest can still come back */
     Sherd__V1__SequenceState state = SHERD__V1__SEQUENCE_STATE__INIT;
     state.last = d->start;
     struct sequence_reserve reserve = {0};
@@ -443,7 +448,8 @@ static struct status *sequence_step(struct sequence_op *op, struct meta_batch *b
         bool is_sealed = sequence_order_is_sealed(op->op.server, r->sequence_id, was->ticket);
         bool takes = may_take && !is_sealed && takes_rest_back(d, was, r);
         state.last = takes ? r->rest_after : was->last;
-        if (r->look && !takes && was->ticket != 0 && !is_sealed) {
+        open_ticket = takes || is_sealed ? 0 : was->ticket;
+        if (r->look && open_ticket != 0) {
             op->owner = sequence_order_owner(op->op.server, r->sequence_id, was->holder);
             /* Without `may_hold` the node has asked the owner in vain. */
             if (r->ordered_for != 0 && was->holder == 0 && (op->owner == 0 || !r->may_hold)) {
@@ -453,7 +459,7 @@ static struct status *sequence_step(struct sequence_op *op, struct meta_batch *b
         }
         state.called = was->called;
         state.is_kept = was->is_kept;
-        state.holder = op->holder = was->holder;
+        state.holder = was->holder;
     }
     if (r->is_optional && r->generation != generation_in(b)) {
         goto out;
@@ -477,11 +483,19 @@ static struct status *sequence_step(struct sequence_op *op, struct meta_batch *b
         op->first = r->value;
         op->count = 1;
     } else {
-        op->grant = sequence_order_grant(op->op.server, r, op->given_ns, &state.holder);
+        uint64_t holder = state.holder;
+        int64_t next = 0;
+        /* Only a call that waits needs the rest. A node that fetches ahead still has values. */
+        bool needs_rest = open_ticket != 0 && r->ordered_for != 0 && r->rest_is_unused &&
+                          !next_fits(d, &state, &next);
+        op->grant = sequence_order_grant(op->op.server, r, op->given_ns, needs_rest, &state.holder);
         if (op->grant.count == 0) {
             goto out;
         }
-        if (state.holder != op->holder) { /* The next leader has to know the holder. */
+        if (needs_rest) {
+            sequence_order_seal(op->op.server, r->sequence_id, open_ticket, op->given_ns);
+        }
+        if (state.holder != holder) { /* The next leader has to know the holder. */
             reserve.stored_ticket = 0;
         }
         Sherd__V1__SequenceState jumped;
@@ -549,7 +563,7 @@ struct status *meta_handle_sequence(struct fiber *f, struct rpc_context *ctx, co
     reply->count = op->count;
     reply->is_exclusive = op->grant.is_exclusive;
     reply->is_shared = op->grant.is_shared;
-    reply->holder = op->grant.recall_ms != 0 ? op->holder : op->owner;
+    reply->holder = op->grant.rival != 0 ? op->grant.rival : op->owner;
     reply->recall_ms = op->grant.recall_ms;
     reply->sharing = op->grant.sharing;
     uint64_t now = loop_clock_ns(s->loop), quiet_ns = op->given_ns + SEQUENCE_LEASE_NS;

@@ -40,25 +40,38 @@ static void put_users(struct meta_server *s, struct slice key, const struct sequ
     omap_put(&s->sequence_users, key, slice_make((const uint8_t *)x, sizeof(*x)), 0);
 }
 
+static uint64_t owner_of(struct meta_server *s, const struct sequence_users *x, uint64_t holder)
+{
+    uint64_t node = holder == 0 && x->has_got_several ? x->last_node : holder;
+    return node != 0 && meta_node_alive(s, node) ? node : 0;
+}
+
 static struct sequence_grant decide(struct meta_server *s, struct sequence_users *x,
-                                    const Sherd__V1__MetaSequenceRequest *r, uint64_t *io_holder)
+                                    const Sherd__V1__MetaSequenceRequest *r, bool needs_rest,
+                                    uint64_t *io_holder)
 {
     uint64_t now = loop_clock_ns(s->loop);
     uint64_t expires_ns = x->granted_ns + SEQUENCE_LEASE_NS;
+    uint64_t rival = now < expires_ns && !bug_on(BUG_SEQUENCE_TWO_HOLDERS) ? *io_holder : 0;
+    if (rival == 0 && needs_rest) {
+        rival = owner_of(s, x, *io_holder);
+        expires_ns = now + SEQUENCE_LEASE_NS;
+    }
     if (x->last_node != 0 && x->last_node != r->ordered_for) {
         x->shared_until_ns = x->last_ns + ms_to_ns(SHARED_MS);
     }
     x->last_node = r->ordered_for;
     x->last_ns = now;
-    if (*io_holder != 0 && *io_holder != r->ordered_for) {
-        bool is_recalled = r->recalled_in != 0 && r->recalled_in == x->sharing;
-        if (now < expires_ns && !is_recalled && !bug_on(BUG_SEQUENCE_TWO_HOLDERS)) {
-            x->shared_until_ns = now + ms_to_ns(SHARED_MS);
-            x->sharing = x->sharing != 0 ? x->sharing : loop_random(s->loop) | 1U;
-            return (struct sequence_grant){.recall_ms =
-                                               (uint32_t)((expires_ns - now) / ms_to_ns(1)) + 1,
-                                           .sharing = x->sharing};
-        }
+    bool is_recalled = r->recalled_in != 0 && r->recalled_in == x->sharing;
+    if (rival != 0 && rival != r->ordered_for && !is_recalled) {
+        x->shared_until_ns = now + ms_to_ns(SHARED_MS);
+        x->sharing = x->sharing != 0 ? x->sharing : loop_random(s->loop) | 1U;
+        return (struct sequence_grant){.rival = rival,
+                                       .recall_ms =
+                                           (uint32_t)((expires_ns - now) / ms_to_ns(1)) + 1,
+                                       .sharing = x->sharing};
+    }
+    if (*io_holder != r->ordered_for) {
         *io_holder = 0;
     }
     bool is_shared = now < x->shared_until_ns;
@@ -75,14 +88,14 @@ static struct sequence_grant decide(struct meta_server *s, struct sequence_users
 
 struct sequence_grant sequence_order_grant(struct meta_server *s,
                                            const Sherd__V1__MetaSequenceRequest *r,
-                                           uint64_t given_ns, uint64_t *io_holder)
+                                           uint64_t given_ns, bool needs_rest, uint64_t *io_holder)
 {
     if (r->ordered_for == 0) {
         return (struct sequence_grant){.count = r->count};
     }
     struct slice key = slice_make((const uint8_t *)&r->sequence_id, sizeof(r->sequence_id));
     struct sequence_users x = users_of(s, key, given_ns);
-    struct sequence_grant grant = decide(s, &x, r, io_holder);
+    struct sequence_grant grant = decide(s, &x, r, needs_rest, io_holder);
     x.has_got_several = grant.count > 1;
     put_users(s, key, &x);
     return grant;
@@ -92,8 +105,7 @@ uint64_t sequence_order_owner(struct meta_server *s, uint64_t sequence, uint64_t
 {
     struct sequence_users x =
         users_of(s, slice_make((const uint8_t *)&sequence, sizeof(sequence)), 0);
-    uint64_t node = holder == 0 && x.has_got_several ? x.last_node : holder;
-    return node != 0 && meta_node_alive(s, node) ? node : 0;
+    return owner_of(s, &x, holder);
 }
 
 void sequence_order_seal(struct meta_server *s, uint64_t sequence, uint64_t ticket,

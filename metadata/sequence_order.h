@@ -18,20 +18,22 @@
 struct sequence_grant {
     uint32_t count; /* of values to hand out; 0: the request gets none, and changes nothing */
     bool is_shared, is_exclusive;
-    /* If the holder's block is in the way: */
+    /* If another node's block is in the way: */
+    uint64_t rival;
     uint32_t recall_ms; /* It has expired after this time. */
     uint64_t sharing;   /* What the node names when it asks again. */
 };
 
 /* Decides what a request for values gets, and updates *io_holder. `given_ns` is a time after which no
- * block of the sequence has been handed out. */
+ * block of the sequence has been handed out. With `needs_rest` the last block reaches the sequence's end,
+ * so it is recalled even if it has expired. */
 struct sequence_grant sequence_order_grant(struct meta_server *s,
                                            const Sherd__V1__MetaSequenceRequest *r,
-                                           uint64_t given_ns, uint64_t *io_holder);
+                                           uint64_t given_ns, bool needs_rest, uint64_t *io_holder);
 /* The living node that may have unused values of the last ordered block, or 0. */
 uint64_t sequence_order_owner(struct meta_server *s, uint64_t sequence, uint64_t holder);
-/* A look with `ordered_for` has shown the end of this block to a client. Its rest is then not taken back, because
- * later values would lie below what the client has seen. */
+/* A request with `ordered_for` has shown the end of this block to a client, as the last value or as the end of the
+ * sequence. Its rest is then not taken back, because later values would lie below what the client has seen. */
 void sequence_order_seal(struct meta_server *s, uint64_t sequence, uint64_t ticket,
                          uint64_t given_ns);
 bool sequence_order_is_sealed(const struct meta_server *s, uint64_t sequence, uint64_t ticket);

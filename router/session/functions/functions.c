@@ -382,7 +382,7 @@ struct status *sequences_take_altered(struct fiber *f, struct session *s)
     while ((d = sequence_next_altered(s->schema, committed)) != NULL) {
         int64_t last = 0;
         bool is_called = false;
-        TRY(sequence_look(f, s, committed, d, &last, &is_called));
+        TRY(sequence_last_value(f, s, committed, d, &last, &is_called));
         schema_restart_sequence(s->schema, d->id, last);
         own_state(s, d->id)->called = is_called;
     }

@@ -293,19 +293,40 @@ struct status *sequence_blocks_set(struct fiber *f, struct router *r,
     return table_users_wait(f, r, &(struct table_users){.revision = meta_revision(r->meta)}, NULL);
 }
 
+/* It may be of any age. Only the metadata leader can tell whether the sequence still ends with it. */
+static struct sequence_rest last_block(const struct shared_sequence *s)
+{
+    return s->left > 0 ? rest_of(s, (struct moment){0}) : s->drawn;
+}
+
 struct sequence_rest sequence_block_give_up(struct router *r, uint64_t id)
 {
     struct shared_sequence *s = sequence_block_of(r, id)->shared;
-    struct sequence_rest rest = {0};
     pthread_mutex_lock(&s->lock);
+    struct sequence_rest rest = s->drawn = last_block(s);
+    void_values(s);
     s->recalls++;
-    if (s->is_exclusive) {
-        rest = rest_of(s, (struct moment){0});
-        void_values(s);
-        s->is_exclusive = false;
-    }
+    s->is_exclusive = false;
     pthread_mutex_unlock(&s->lock);
     return rest;
+}
+
+/* The caller holds `fetching`, so no request of this node replaces the block meanwhile. */
+static struct status *confirm_last_block(struct fiber *f, struct router *r,
+                                         struct sequence_block *b, struct sequence_rest *out)
+{
+    pthread_mutex_lock(&b->shared->lock);
+    struct sequence_rest rest = last_block(b->shared);
+    b->shared->voided++; /* What running statements have taken cannot come back. */
+    pthread_mutex_unlock(&b->shared->lock);
+    Sherd__V1__MetaSequenceRequest q = SHERD__V1__META_SEQUENCE_REQUEST__INIT;
+    Sherd__V1__MetaSequenceReply reply;
+    q.sequence_id = b->id;
+    q.look = true;
+    sequence_rest_offer(&rest, &q);
+    TRY(meta_sequence(f, r->meta, &q, &reply));
+    *out = reply.count > 0 && reply.first == rest.after ? rest : (struct sequence_rest){0};
+    return NULL;
 }
 
 struct status *sequence_block_show(struct fiber *f, struct router *r, uint64_t id,
@@ -314,16 +335,12 @@ struct status *sequence_block_show(struct fiber *f, struct router *r, uint64_t i
     struct sequence_block *b = sequence_block_of(r, id);
     b->users++;
     struct status *st = fmutex_lock(f, &b->fetching);
+    if (st == NULL) {
+        st = confirm_last_block(f, r, b, out);
+        fmutex_unlock(&b->fetching);
+    }
     b->users--;
-    TRY(st);
-    pthread_mutex_lock(&b->shared->lock);
-    bool is_last_request = b->shared->drawn.ticket == b->shared->ticket;
-    *out = b->shared->left == 0 && is_last_request ? b->shared->drawn
-                                                   : rest_of(b->shared, (struct moment){0});
-    b->shared->voided++; /* What running statements have taken cannot come back. */
-    pthread_mutex_unlock(&b->shared->lock);
-    fmutex_unlock(&b->fetching);
-    return NULL;
+    return st;
 }
 
 void sequence_block_put_back(struct sequence_block *b, const struct sequence_values *values,

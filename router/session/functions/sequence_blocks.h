@@ -86,10 +86,12 @@ struct status *sequence_block_draw(struct fiber *f, struct router *r, struct seq
 /* Returns unused values to their block, if they are the last ones that it has given out. */
 void sequence_block_put_back(struct sequence_block *b, const struct sequence_values *values,
                              const void *caller);
-/* On loop 0. The node's last block, after a request that may be under way. The ticket is 0 if that has failed. */
+/* On loop 0. The node's last block, if the metadata leader confirms that out->after is the sequence's
+ * last value. Otherwise the ticket is 0. */
 struct status *sequence_block_show(struct fiber *f, struct router *r, uint64_t id,
                                    struct sequence_rest *out) STATUS_MUST_CHECK;
-/* Afterwards no block that the node has or awaits is exclusive. Returns the values that it has dropped. */
+/* Drops the node's values. Afterwards no block that it awaits is exclusive. Every caller gets the rest
+ * of the last block, and the metadata leader takes that back from the first who offers it. */
 struct sequence_rest sequence_block_give_up(struct router *r, uint64_t id);
 /* Takes note of the last value that the cluster has handed out. If another node has got it, the next
  * value of this node comes after it. */

@@ -54,12 +54,10 @@ struct status *sequence_look_closely(struct fiber *f, struct router *r,
         if (!ask_holder(f, r, io_reply->holder, &q, until_ns, &rest)) {
             return fiber_check(f);
         }
-        /* It has drawn from that block or a later one, so its last value follows all earlier ones. */
-        if (rest.ticket != 0 && (io_reply->increment > 0 ? rest.last >= end : rest.last <= end)) {
+        if (rest.ticket != 0) {
             io_reply->first = rest.after;
             return NULL;
         }
-        sequence_rest_offer(&rest, look); /* The holder may have fetched another block. */
         look->may_hold = false;
         TRY(meta_sequence(f, r->meta, look, io_reply));
         if (io_reply->first == end) {

@@ -11,7 +11,8 @@ struct status *sequence_recall(struct fiber *f, struct router *r, uint64_t seque
                                struct sequence_rest *out) STATUS_MUST_CHECK;
 
 /* If the reply to a look names a node that may have unused values, this asks that node for the last one
- * that it has handed out. Without an answer, the reply keeps the end of its block. */
+ * that it has handed out. The node answers only what the metadata leader has confirmed for the block
+ * that the sequence's state names. Without such an answer, the reply has the end of that block. */
 struct status *sequence_look_closely(struct fiber *f, struct router *r,
                                      Sherd__V1__MetaSequenceRequest *look,
                                      Sherd__V1__MetaSequenceReply *io_reply) STATUS_MUST_CHECK;

@@ -1,5 +1,6 @@
 """Sequences over several routers: setval() on one is followed by nextval() on every other, whatever they had
 taken in advance; and no value is given twice."""
+import random
 import sys
 import threading
 from concurrent.futures import ThreadPoolExecutor
@@ -190,6 +191,128 @@ def last_value_is_a_watermark(cluster):
             assert query(reader, "SELECT last_value, pg_sequence_last_value('marked') FROM marked") == [(last, last)], last
 
 
+def old_holder_does_not_count(cluster):
+    """Node 1 still has the rest of a block that ends at or beyond the present one."""
+    one, two, unordered = cluster.connect(1), cluster.connect(2), cluster.connect(2)
+    query(unordered, "SET sherd.ordered_sequences = off")
+    for i, (options, sql, conn, last) in enumerate((("", "SELECT setval('{0}', 1000); ALTER SEQUENCE {0} CACHE 20", two, 1003),
+                                                    ("", "SELECT setval('{0}', 1000)", unordered, 1003),
+                                                    ("MAXVALUE 1020 CYCLE", "SELECT 1", unordered, 3))):
+        query(one, f"CREATE SEQUENCE held{i} {options}")
+        query(one, f"SELECT max(nextval('held{i}')) FROM generate_series(1, 1000)")
+        query(two, sql.format(f"held{i}"))
+        assert query(conn, f"SELECT nextval('held{i}') FROM generate_series(1, 3)")[-1] == (last,)
+        for reader in one, two:
+            shown = query(reader, f"SELECT last_value FROM held{i}")[0][0]
+            assert last <= shown <= last + 3, (i, shown)
+
+
+def last_values_are_not_lost(cluster):
+    """The end of an ordered sequence is its last value, even if another node has that in an expired block."""
+    one, two = cluster.connect(1), cluster.connect(2)
+    cases = {"short": "MAXVALUE 1020", "round": "MAXVALUE 1020 CYCLE", "shortened": "", "waited": ""}
+    for name, options in cases.items():
+        query(one, f"CREATE SEQUENCE {name} {options}")
+        query(one, f"SELECT max(nextval('{name}')) FROM generate_series(1, 1000)")
+    query(two, "SELECT setval('waited', 1)")  # returns when the leases have run out
+    query(two, "ALTER SEQUENCE shortened MAXVALUE 1020")
+    for name in "short", "round", "shortened":
+        assert query(two, f"SELECT nextval('{name}') FROM generate_series(1, 19)") == [(v,) for v in range(1001, 1020)], name
+        assert query(one, f"SELECT nextval('{name}')") == [(1020,)], name
+    for conn in two, one:
+        expect("2200H", lambda conn=conn: query(conn, "SELECT nextval('short')"))
+
+
+class History:
+    """Random statements on one sequence. `issued` has the values since the last reset, which is setval(), RESTART, a change
+    of direction or a new round of a cycle."""
+
+    def __init__(self, conns, seed):
+        self.conns, self.random, self.name = conns, random.Random(seed), f"history{seed}"
+        self.log, self.issued = [], set()
+        self.increment, self.max, self.cycles = 1, 5000, False
+        self.wrapped = False  # Unordered nodes may then be in different rounds, until the next reset.
+        self.run(f"CREATE SEQUENCE {self.name} MAXVALUE {self.max}")
+
+    def run(self, sql, conn=None):
+        conn = self.random.randrange(len(self.conns)) if conn is None else conn
+        self.log.append(f"{conn}: {sql}")
+        return query(self.conns[conn], sql)
+
+    def require(self, condition, what):
+        assert condition, "\n".join([*self.log, what])
+
+    def reset(self):
+        self.issued, self.wrapped = set(), False
+
+    def draw(self, counts=(1, 1, 3, 5, 40, 300), conn=None):
+        conn = self.random.randrange(len(self.conns)) if conn is None else conn
+        count = self.random.choice(counts)
+        try:
+            values = [v for v, in self.run(f"SELECT nextval('{self.name}') FROM generate_series(1, {count})", conn)]
+        except self.conns[conn].DataError as e:
+            self.require(e.pgcode == "2200H" and not self.cycles, str(e))
+            return
+        self.log[-1] += f" -- {values[0]} to {values[-1]}"
+        if self.cycles:  # Values of the first 512 steps may be those of a new round.
+            first = 1 if self.increment > 0 else self.max
+            self.wrapped |= any(0 <= (v - first) // self.increment < 512 for v in values)
+        self.require(self.wrapped or self.issued.isdisjoint(values), "a value came twice")
+        self.issued.update(values)
+
+    def set_back(self):
+        """Often to just before the position, so that the next blocks end where earlier ones did."""
+        near = self.random.choice(sorted(self.issued)[-3:] or [1])
+        value = min(self.random.choice((near, near, 1, self.random.randint(1, self.max))), self.max)
+        self.run(self.random.choice((f"SELECT setval('{self.name}', {value}, {self.random.random() < 0.7})",
+                                     f"ALTER SEQUENCE {self.name} RESTART {value}",
+                                     f"ALTER SEQUENCE {self.name} RESTART {value} CACHE {self.random.choice((1, 20))}")))
+        self.reset()
+
+    def alter(self):
+        option = self.random.choice(("CACHE", "INCREMENT", "CYCLE", "MAXVALUE"))
+        if option == "CACHE":
+            option += f" {self.random.choice((1, 20))}"
+        elif option == "INCREMENT":
+            increment = self.random.choice((1, 1, 2, 7, -1, -3))
+            if increment * self.increment < 0:
+                self.reset()
+            self.increment = increment
+            option += f" {increment}"
+        elif option == "CYCLE":
+            self.cycles = not self.cycles
+            option = "CYCLE" if self.cycles else "NO CYCLE"
+        else:
+            self.max = max(self.issued, default=self.max) + self.random.choice((1, 20, 5000))
+            option += f" {self.max}"
+        self.run(f"ALTER SEQUENCE {self.name} {option}")
+
+    def look(self):
+        """A restored sequence continues after last_value, or at it if is_called is false."""
+        last, is_called, listed = self.run(f"SELECT last_value, is_called, pg_sequence_last_value('{self.name}') FROM {self.name}")[0]
+        for shown in last, listed:
+            again = [v for v in self.issued if shown is None or (v - shown) * self.increment > 0 or (v == shown and not is_called)]
+            self.require(self.wrapped or not again, f"{shown}, {is_called} is shown, and a restore would repeat {again[:5]}")
+
+
+def random_histories(cluster, seeds=range(16)):
+    def play(seed):
+        conns = [cluster.connect(node) for node in (1, 2, 3, 1, 2, 3)]
+        for conn in conns[3:]:
+            query(conn, "SET sherd.ordered_sequences = off")
+        history = History(conns, seed)
+        history.draw((40, 300, 600), seed % 3)  # Only a node that is alone becomes the holder, so short histories find more.
+        for _ in range(4):
+            history.random.choice((history.draw, history.set_back, history.set_back, history.alter))()
+            history.look()
+            history.draw()
+            history.look()
+        for conn in conns:
+            conn.close()
+    with ThreadPoolExecutor(16) as pool:
+        list(pool.map(play, seeds))
+
+
 def statements_of_a_function_share_no_values(cluster):
     one, other = cluster.connect(1), cluster.connect(2)
     query(one, "CREATE SEQUENCE spun; CREATE SEQUENCE signal")
@@ -243,6 +366,9 @@ def main():
         large_blocks(cluster)
         ordered_across_nodes(cluster)
         last_value_is_a_watermark(cluster)
+        old_holder_does_not_count(cluster)
+        last_values_are_not_lost(cluster)
+        random_histories(cluster)
         statements_of_a_function_share_no_values(cluster)
         ordered_under_locks(cluster)
         new_values_after_a_deadlock(cluster)
