@@ -8,6 +8,7 @@
 #include "functions.h"
 
 #include "ddl/large/store.h"
+#include "schema/role_uses.h"
 
 #include "session/descriptors.h"
 #include "session/past_rights.h"
@@ -105,14 +106,14 @@ static struct status *oid_is_taken(uint32_t oid)
 /* wanted 0: any oid. */
 static struct status *create(struct call *q, uint32_t wanted, struct slice data)
 {
-    struct catalog *c = session_catalog(q->s);
+    struct catalog *c SCOPED(scoped_catalog_end) = session_catalog(q->s);
     struct large_object o = {.owner = identity_of(q->s, c)->current};
     bool is_taken = true, has_role = identity_of(q->s, c)->name[0] != '\0';
-    catalog_unref(c);
     if (!has_role) {
         return status_sql(DENIED, "42501", "permission denied: the session has lost its role");
     }
     TRY(large_open(&q->store, LARGE_MAKE));
+    TRY(role_uses_hold(q->store.f, q->store.txn, c, o.owner));
     for (int i = 0; is_taken && i < (wanted != 0 ? 1 : DRAWS_MAX); i++) {
         o.oid = wanted != 0 ? wanted : draw_oid(q->s);
         TRY(large_insert(&q->store, &o, &is_taken));

@@ -1,9 +1,16 @@
 /* See role_uses.h. */
 #include "role_uses.h"
 
+#include "catalog_lease.h"
 #include "references.h"
 #include "schema_log.h"
 #include "schema_txn_impl.h"
+#include "table_users.h"
+#include "txn/summary.h"
+#include "txn/txn_uses.h"
+
+#define IN_USE "u"
+#define CLOSED "d"
 
 struct role_use {
     struct role_use *older;
@@ -12,6 +19,16 @@ struct role_use {
     int mark;
 };
 
+static struct slice use_key(struct arena *a, uint32_t oid)
+{
+    return meta_key_in(a, "typeuse/", oid, 4);
+}
+
+static struct slice role_key(struct arena *a, const char *name)
+{
+    return slice_str(arena_printf(a, "role/%s", name));
+}
+
 void role_uses_add(struct schema_txn *s, const char *name, uint32_t oid)
 {
     for (const struct role_use *u = s->role_uses; u != NULL; u = u->older) {
@@ -19,7 +36,7 @@ void role_uses_add(struct schema_txn *s, const char *name, uint32_t oid)
             return;
         }
     }
-    struct slice key = slice_str(arena_printf(s->arena, "role/%s", name)), own;
+    struct slice key = role_key(s->arena, name), own;
     if (!schema_logged_value(s, key, &own)) { /* Otherwise the key is compared already. */
         struct role_use *u = ARENA_NEW(s->arena, struct role_use);
         *u = (struct role_use){s->role_uses, key, arena_copy(s->arena, slice_str(name)), oid,
@@ -47,9 +64,9 @@ static bool add_to_change(const struct schema_txn *s, struct change *c, uint64_t
         uint64_t revision = catalog_mod_revision(now, u->key);
         *io_newest = revision > *io_newest ? revision : *io_newest;
         change_compare(c, u->key, revision);
-        struct slice key = meta_key_in(c->a, "typeuse/", u->oid, 4), own;
+        struct slice key = use_key(c->a, u->oid), own;
         if (!schema_logged_value(s, key, &own)) { /* Otherwise it drops or renames the role. */
-            change_put(c, key, slice_str("u"));
+            change_put(c, key, slice_str(IN_USE));
         }
     }
     return true;
@@ -69,4 +86,113 @@ struct status *role_uses_commit(struct fiber *f, struct schema_txn *s, const str
                            &s->decided_revision));
     }
     return NULL;
+}
+
+/* ---- rows that name a role ---- */
+
+/* *out_revision is that of the key, or 0. */
+static bool is_in_use(struct router *r, uint32_t oid, uint64_t *out_revision)
+{
+    SCOPED_ARENA(a);
+    struct slice value;
+    *out_revision = 0;
+    return meta_get(r->meta, use_key(a, oid), &value, out_revision) &&
+           slice_eq(value, slice_str(IN_USE));
+}
+
+/* Puts the role's key if `compared` still has the revision. Either way the cache is up to date afterwards.
+ * *out_revision is set only if it was put. */
+static struct status *try_put(struct fiber *f, struct router *r, uint32_t oid, const char *value,
+                              struct slice compared, uint64_t revision, uint64_t *out_revision)
+{
+    SCOPED_ARENA(a);
+    struct change c;
+    change_init(&c, a);
+    change_compare(&c, compared, revision);
+    change_put(&c, use_key(a, oid), slice_str(value));
+    struct status *st = meta_commit(f, r->meta, &c.txn, out_revision);
+    if (st != NULL && st->code != STATUS_CONFLICT) {
+        return st;
+    }
+    status_free(st);
+    return fiber_check(f);
+}
+
+static struct status *mark_in_use(struct fiber *f, struct router *r, uint32_t oid)
+{
+    for (uint64_t revision = 0; !is_in_use(r, oid, &revision);) {
+        SCOPED_ARENA(a);
+        SCOPED_CATALOG(now, r);
+        const Sherd__V1__RoleDesc *role = catalog_role_by_id(now, oid);
+        if (role == NULL) {
+            return status_sql(NOT_FOUND, "42704", "role %u was concurrently dropped", oid);
+        }
+        struct slice key = role_key(a, role->name);
+        TRY(try_put(f, r, oid, IN_USE, key, catalog_mod_revision(now, key), NULL));
+    }
+    return NULL;
+}
+
+struct status *role_uses_hold(struct fiber *f, struct txn *t, const struct catalog *c, uint32_t oid)
+{
+    struct router *r = txn_router(t);
+    if (oid < CATALOG_FIRST_ID || txn_use_of(t, oid) != NULL) {
+        return NULL; /* It cannot be dropped, or is held already. */
+    }
+    SCOPED_ARENA(a);
+    const Sherd__V1__RoleDesc *role = catalog_role_by_id(c, oid);
+    if (role != NULL && catalog_mod_revision(c, role_key(a, role->name)) == 0) {
+        return NULL; /* The transaction has made or renamed it, so a DROP ROLE conflicts with that. */
+    }
+    TRY(mark_in_use(f, r, oid));
+    txn_use_add(
+        t, (struct table_use){.id = oid, .modes = ROLE_USE_MODES, .lease_gaps = r->lease_gaps});
+    txn_check_locks_by(t, role_uses_check_held, NULL);
+    return NULL;
+}
+
+struct status *role_uses_check_held(struct fiber *f, struct txn *t, void *unused)
+{
+    (void)unused;
+    struct router *r = txn_router(t);
+    TRY(catalog_lease_renew(f, r));
+    struct table_uses uses = txn_uses(t);
+    for (int i = 0; i < uses.n; i++) {
+        const struct table_use *u = &uses.v[i];
+        uint64_t revision = 0;
+        if (u->modes == ROLE_USE_MODES && u->lease_gaps != catalog_lease_gaps(r) &&
+            !is_in_use(r, u->id, &revision) && (revision == 0 || revision != u->own_fence)) {
+            return status_hint(status_new(CONFLICT, "could not serialize access: a role that the "
+                                                    "transaction has used may have been dropped"),
+                               "The transaction might succeed if retried.");
+        }
+    }
+    return NULL;
+}
+
+struct status *role_uses_close(struct fiber *f, struct schema_txn *s, uint32_t oid)
+{
+    struct slice key = use_key(s->arena, oid);
+    uint64_t revision = 0;
+    while (is_in_use(s->router, oid, &revision)) {
+        uint64_t closed_at = revision;
+        TRY(try_put(f, s->router, oid, CLOSED, key, revision, &closed_at));
+        schema_follow_write(s, key, revision, closed_at); /* It may have renamed the role before. */
+    }
+    struct table_use *held = txn_use_of(s->txn, oid);
+    if (held != NULL) {
+        held->own_fence = revision; /* Its own DROP ROLE is no reason to refuse its commit. */
+    }
+    return NULL;
+}
+
+struct status *role_uses_await(struct fiber *f, struct schema_txn *s, uint32_t oid)
+{
+    struct table_users holders = {.but = s->txn,
+                                  .tables = &oid,
+                                  .ntables = 1,
+                                  .revision = meta_revision(s->router->meta),
+                                  .timeout_ms = s->lock_timeout_ms};
+    TRY(table_users_wait(f, s->router, &holders, NULL));
+    return meta_refresh(f, s->router->meta);
 }

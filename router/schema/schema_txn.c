@@ -537,14 +537,14 @@ bool schema_announce(struct schema_txn *s)
     return s->wants_announcement;
 }
 
-/* The transaction's own lock has changed the key's revision, which is no conflict at the commit. */
-static void log_follow_lock(struct schema_txn *s, struct slice key, uint64_t revision_before)
+void schema_follow_write(struct schema_txn *s, struct slice key, uint64_t revision_before,
+                         uint64_t revision)
 {
     for (int i = 0; i < s->nops; i++) {
         struct schema_op *op = &s->ops[i];
         if (op->kind == SCHEMA_COMPARE && op->revision == revision_before &&
             slice_eq(op->key, key)) {
-            op->revision = s->job_revision;
+            op->revision = revision;
         }
     }
 }
@@ -587,7 +587,7 @@ struct status *schema_lock_schema(struct fiber *f, struct schema_txn *s, uint32_
             s->nschemas--;
         } else {
             s->schema_revisions[s->nschemas - 1] = s->job_revision;
-            log_follow_lock(s, key, catalog_mod_revision(now, key));
+            schema_follow_write(s, key, catalog_mod_revision(now, key), s->job_revision);
         }
     }
     catalog_unref(now);

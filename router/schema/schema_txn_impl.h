@@ -83,6 +83,9 @@ struct schema_txn {
 
 /* Appends an entry without effect to the log, so that a later savepoint has a later mark. */
 void schema_log_lock(struct schema_txn *s);
+/* The transaction itself has changed the key's revision, as by a lock, which is no conflict at the commit. */
+void schema_follow_write(struct schema_txn *s, struct slice key, uint64_t revision_before,
+                         uint64_t revision);
 
 /* ---- table_locks.c ---- */
 

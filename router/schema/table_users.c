@@ -2,6 +2,7 @@
 #include "table_users.h"
 
 #include "catalog_lease.h"
+#include "role_uses.h"
 #include "router_shared.h"
 #include "schema_waits.h"
 #include "table_changes.h"
@@ -110,6 +111,9 @@ static struct status *check_uses(const struct txn *t, const struct schema_txn *o
     struct table_uses uses = txn_uses(t);
     for (int i = 0; i < uses.n; i++) {
         const struct table_use *u = &uses.v[i];
+        if (u->modes == ROLE_USE_MODES) {
+            continue;
+        }
         const Sherd__V1__TableDesc *d = catalog_table_by_id(c, u->id);
         bool needs_lock = readers_need_locks || u->modes != mode_bit(TABLE_ACCESS_SHARE);
         if ((d == NULL || table_form_stamp(d) != u->form_stamp ||
@@ -137,7 +141,7 @@ struct status *table_users_check(struct txn *t, const struct schema_txn *own,
 
 static struct status *check_locks(struct fiber *f, struct txn *t, void *own)
 {
-    TRY(catalog_lease_renew(f, txn_router(t)));
+    TRY(role_uses_check_held(f, t, NULL)); /* It renews the lease. */
     struct catalog *c = catalog_current(txn_router(t)->catalog);
     struct status *st = check_uses(t, own, c, true);
     catalog_unref(c);

@@ -8,6 +8,7 @@
 #include "ddl/trigger/event_trigger.h"
 #include "ddl/type/type.h"
 #include "router_shared.h"
+#include "schema/role_uses.h"
 
 #include <stdlib.h>
 
@@ -404,7 +405,10 @@ static struct status *drop_role(struct ddl *d, const Sherd__V1__RoleDesc *r)
                           "cannot drop role %s because it is required by the database system",
                           r->name);
     }
+    TRY(role_uses_close(d->f, d->schema, r->oid));
     exclude_new_uses(d, r);
+    TRY(role_uses_await(d->f, d->schema, r->oid));
+    ddl_refresh_catalog(d);
     TRY(owned_refuse_drop(d, r));
     TRY(members_follow(d, r->name, NULL));
     struct access_list settings = access_entries(d->catalog, d->a, ACL_SETTINGS, r->oid);

@@ -2,6 +2,7 @@
 #include "statements.h"
 
 #include "ddl/access/access.h"
+#include "schema/role_uses.h"
 
 #include "base/scoped.h"
 
@@ -40,8 +41,10 @@ struct status *large_ddl_comment(struct ddl *d, const PgQuery__CommentStmt *s)
     return large_set_comment(&store, &o, slice_str(s->comment != NULL ? s->comment : ""));
 }
 
-static struct status *give(const struct large_store *s, struct large_object *o, uint32_t to)
+static struct status *give(struct ddl *d, const struct large_store *s, struct large_object *o,
+                           uint32_t to)
 {
+    TRY(role_uses_hold(d->f, s->txn, d->catalog, to));
     o->acl = acl_passed(s->a, o->acl, o->owner, to);
     o->owner = to;
     return large_update(s, o);
@@ -60,7 +63,7 @@ struct status *large_ddl_alter_owner(struct ddl *d, const PgQuery__AlterOwnerStm
         return NULL;
     }
     TRY(large_need_owner(ddl_actor(d), &o));
-    return give(&store, &o, to->oid);
+    return give(d, &store, &o, to->oid);
 }
 
 /* ---- all that hangs on a role ---- */
@@ -128,7 +131,7 @@ static struct status *reassign(const struct large_store *s, const struct large_o
         return NULL;
     }
     TRY(lock(l->d, s, seen, &o));
-    return give(s, &o, l->heir);
+    return give(l->d, s, &o, l->heir);
 }
 
 struct status *large_reassign_owned(struct ddl *d, uint32_t from, uint32_t to)
@@ -165,7 +168,17 @@ struct status *large_change_privileges(struct ddl *d, const PgQuery__Node *numbe
     struct large_store store;
     struct large_object o;
     TRY(large_named(d, number, &store, &o));
+    struct large_object old = o;
+    old.acl.v = ARENA_ARRAY(d->a, struct acl_item, o.acl.n + 1);
+    for (int i = 0; i < o.acl.n; i++) {
+        old.acl.v[i] = o.acl.v[i];
+    }
     TRY(fn(ctx, &(struct large_privileges){store.database, o.oid, o.owner, &o.acl}));
+    for (int i = 0; i < o.acl.n; i++) { /* A grantor is the owner or a grantee. */
+        if (o.acl.v[i].rights != 0 && !names_role(&old, o.acl.v[i].grantee)) {
+            TRY(role_uses_hold(d->f, store.txn, d->catalog, o.acl.v[i].grantee));
+        }
+    }
     o.has_acl = true;
     return large_update(&store, &o);
 }
@@ -187,5 +200,9 @@ struct status *large_privileges_of_role(struct ddl *d, uint32_t database, uint32
                                         large_privileges_fn fn, void *ctx)
 {
     struct privileges_visit v = {fn, ctx};
-    return large_each_of_role(d, database, role, show_privileges, &v);
+    txn_read_newest(d->x->txn,
+                    true); /* The role's holders may have committed after the snapshot. */
+    struct status *st = large_each_of_role(d, database, role, show_privileges, &v);
+    txn_read_newest(d->x->txn, false);
+    return st;
 }

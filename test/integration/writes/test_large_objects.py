@@ -1,12 +1,15 @@
 """Large objects: their functions beside PostgreSQL, what the server runs again, clients, and the ways in and out of a database."""
 import io
+import os
 import pathlib
 import random
+import signal
 import struct
 import subprocess
 import sys
 import tempfile
 import threading
+from concurrent.futures import ThreadPoolExecutor
 
 import psycopg2
 
@@ -158,6 +161,51 @@ def read_committed(c):
     same(one(look, "SELECT count(*) FROM pg_largeobject"), 0)
 
 
+def beside_drop_role(c):
+    """No object names a role that is gone, whichever of the two transactions begins or commits first."""
+    user, dropper, look = new_database(c, "roles")
+    query(user, "SELECT lo_create(1), lo_create(2); CREATE ROLE former; ALTER LARGE OBJECT 2 OWNER TO former; CREATE ROLE idle")
+    for use in ("SET LOCAL ROLE r; SELECT lo_create(0)", "ALTER LARGE OBJECT 1 OWNER TO r", "GRANT SELECT ON LARGE OBJECT 1 TO r",
+                "REASSIGN OWNED BY former TO r"):
+        query(look, "CREATE ROLE r")
+        query(user, f"BEGIN; {use}")
+        refused(dropper, "SET lock_timeout = 50; DROP ROLE r", "55P03")
+        query(dropper, "BEGIN; DROP ROLE idle; ROLLBACK")
+        query(user, "ROLLBACK")
+
+        query(dropper, "BEGIN; DROP ROLE r")
+        query(user, f"BEGIN; {use}")
+        refused(dropper, "COMMIT", "40001")
+
+        query(dropper, "BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT count(*) FROM pg_largeobject_metadata")
+        with ThreadPoolExecutor() as pool:
+            dropping = pool.submit(refused, dropper, "DROP ROLE r", "2BP01", "large object")
+            try:
+                await_that(lambda: query(look, "SELECT 1 FROM pg_stat_activity WHERE query = 'DROP ROLE r' AND wait_event_type = 'Lock'"),
+                           "DROP ROLE waits")
+            finally:
+                query(user, "COMMIT")
+            dropping.result()
+        query(dropper, "ROLLBACK")
+        query(look, "REASSIGN OWNED BY r TO sherd; DROP OWNED BY r; ALTER ROLE r RENAME TO q; DROP ROLE q")
+    query(user, "BEGIN; CREATE ROLE r; SET LOCAL ROLE r; SELECT lo_create(3); COMMIT")
+    query(user, "BEGIN; ALTER ROLE r RENAME TO q; GRANT SELECT ON LARGE OBJECT 1 TO q; COMMIT")
+    query(user, "BEGIN; GRANT UPDATE ON LARGE OBJECT 2 TO q; DROP OWNED BY q; DROP ROLE q; COMMIT")
+
+
+def drop_role_beside_a_paused_node(c):
+    dropper, _, user = new_database(c, "paused")
+    query(dropper, "CREATE ROLE missed; SELECT lo_create(1)")
+    query(user, "BEGIN; SET LOCAL ROLE missed; SELECT lo_create(2)")
+    os.kill(c.pid(3), signal.SIGSTOP)
+    try:
+        query(dropper, "DROP ROLE missed")
+    finally:
+        os.kill(c.pid(3), signal.SIGCONT)
+    refused(user, "COMMIT", "40001")
+    same(query(dropper, "SELECT oid FROM pg_largeobject_metadata"), [(1,)])
+
+
 def function_calls(c):
     """The message by hand: formats, NULL, and what is wrong with it."""
     wire = Wire(c.port)
@@ -241,7 +289,8 @@ def with_their_database(_):
         same(one(s.start().connect("shop"), "SELECT lo_get(7)"), b"Seven")
 
 
-CASES = [beside_postgres, refusals, as_a_file, first_ones_at_once, run_again, read_committed, function_calls, tools, with_their_database]
+CASES = [beside_postgres, refusals, as_a_file, first_ones_at_once, run_again, read_committed, beside_drop_role, function_calls, tools,
+         with_their_database, drop_role_beside_a_paused_node]
 
 if __name__ == "__main__":
     with Cluster(3) as cluster:
