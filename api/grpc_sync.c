@@ -457,6 +457,14 @@ static struct status *outcome(struct grpc_sync_stream *s)
         return st;
     }
     const struct grpc_sync *c = s->client;
+    /* gRPC's words for a refusal by refuse_revoked() of grpc_util.c, which is the only such callback. */
+    if (strstr(st->message, "Verify peer callback returned a failure") != NULL) {
+        status_free(st);
+        return status_hint(
+            status_sql(UNAVAILABLE, "08001",
+                       "cannot connect to %s: the server's certificate is revoked", c->address),
+            "Give that node a new certificate.");
+    }
     struct status *told =
         !c->has_answered || strncmp(st->message, "failed to connect", 17) == 0
             ? cannot_connect(c)

@@ -324,7 +324,7 @@ def credentials_are_renewed(_):
             assert in_new_session(db) is None
             os.rename(f"{certs}/aside", f"{certs}/client.ann.key")
             revoke(certs, "node.1")
-            assert in_new_session(db)[0] == "08001"
+            assert in_new_session(db) == ("08001", f"cannot connect to {given['endpoints']}: the server's certificate is revoked")
         for command in ("sql", "-c", "SELECT 1"), ("status",):
             assert "revoked" in sherd(*command, "-p", s.ports["grpc"], "--certs", certs, code=2)
 
