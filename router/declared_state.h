@@ -206,27 +206,32 @@
     X(inner.oldest_cursor, UNSEEN, OWN, ALONG, "")
 
 /*
- * What becomes of a field when libsherd replaces a lost session (session/client_state.c). Each field
- * above that is RESTORED, COMPARED or FORBIDS must be named here.
- *   LOST(field, c, "what")  If c holds, a call fails and names it, and a pool does not hand it on.
- *   SAFE("why", fields...)  The program cannot get another result without an error.
+ * What becomes of a field when libsherd replaces a lost session (session/client_state.c). A field that
+ * is DERIVED, SCOPED or UNSEEN holds nothing to lose. Any other that is not named here counts as lost
+ * unless all its bytes are zero: a call then fails with 57P01, and a pool does not hand it on.
+ *   RESTORED(field)         Statements give it to the new session, and digests compare the two.
+ *   OWN(field)              The new session has its own, from its login or for its bookkeeping.
+ *   OF_TXN(field)           It ends with the transaction, whose loss is reported.
+ *   LOST_ON_USE(field)      The first statement that misses it fails with 57P01.
+ *   LOST(field, c, "what")  It counts as lost while c holds.
  */
-#define SESSION_FAILOVER(LOST, SAFE) \
+#define SESSION_FAILOVER(RESTORED, OWN, OF_TXN, LOST_ON_USE, LOST) \
+    RESTORED(settings) RESTORED(encoding) RESTORED(tenant) RESTORED(notify) \
+    OWN(seat) OWN(link) OWN(router) OWN(id) OWN(secret) OWN(user) OWN(database) OWN(database_id) \
+    OWN(client) OWN(login_method) OWN(outside_user) OWN(tls) OWN(events) OWN(account) OWN(on_lost) \
+    OWN(lost_ctx) OWN(identity.login) OWN(inner.unnamed_cursors) \
+    OF_TXN(undo) OF_TXN(undo_count) OF_TXN(descriptors) OF_TXN(txn) OF_TXN(schema) OF_TXN(deferred) \
+    OF_TXN(state) OF_TXN(modes) OF_TXN(has_modes) OF_TXN(block_has_query) OF_TXN(txn_now_us) \
+    OF_TXN(xid) OF_TXN(has_txn_number) OF_TXN(imported_snapshot) OF_TXN(slot_moved_before) \
+    OF_TXN(exported_snapshot) OF_TXN(savepoints) OF_TXN(savepoint_count) OF_TXN(text) \
+    OF_TXN(inner.notices) OF_TXN(inner.now_us) \
+    LOST_ON_USE(sequences) LOST_ON_USE(last_sequence) \
     LOST(advisory, advisory_is_held(s, false), "advisory locks") \
     LOST(temp_schema, has_temporary_objects(s), "temporary objects") \
     LOST(discarded_temp, s->discarded_temp.len > 0, "temporary objects from before DISCARD TEMP") \
     LOST(portals, has_held_cursors(s), "cursors") \
     LOST(prepared, has_sql_statements(s), "statements of PREPARE") \
-    LOST(slots, s->slots != NULL, "replication slots") \
-    LOST(random, s->random.is_seeded, "random seed") \
-    SAFE("restored, and then compared by digests", settings, encoding, tenant) \
-    SAFE("restored, and a call reports the gap", notify) \
-    SAFE("currval() and lastval() fail", sequences, last_sequence) \
-    SAFE("it only makes names unique", inner.unnamed_cursors) \
-    SAFE("it ends with the transaction, whose loss is reported", undo, undo_count, descriptors, \
-         txn, schema, deferred, state, modes, has_modes, block_has_query, txn_now_us, xid, \
-         has_txn_number, imported_snapshot, slot_moved_before, exported_snapshot, savepoints, \
-         text, inner.notices, inner.now_us)
+    LOST(random, s->random.is_seeded, "random seed")
 
 #define TXN_FIELDS(X) \
     X(link, FIXED, OWN, NEVER, "") \

@@ -13,6 +13,7 @@
  * 1. A call that has ended has left the true state of the transaction, or has dropped the session.
  * 2. An error of the transport means an unknown outcome, unless the request cannot have committed.
  * 3. The server keeps a statement's timeout. The deadline is only for a server that does not answer.
+ * 4. A call that ends without a report leaves the state unknown, unless it cannot have changed it.
  */
 #include "internal.h"
 
@@ -100,6 +101,7 @@ static void take_state(sherd_connection *c, const Sherd__V1__ExecuteReply *m)
         take_transaction(c, m->report->transaction);
         c->session.announced = m->report->notifications;
         c->session.is_over |= m->report->transaction[0] == '\0';
+        c->has_unknown_state |= m->changes_state;
     }
     if (m->report != NULL && m->report->state != NULL) {
         state_take(c, m->report->state);
@@ -111,6 +113,7 @@ static void take_reply(struct call *k, Sherd__V1__ExecuteReply *m)
     sherd_connection *c = k->connection;
     k->has_replies = true;
     k->has_committed |= strcmp(m->tag, "COMMIT") == 0;
+    k->has_completed |= m->done;
     c->is_unused = false;
     take_state(c, m);
     if (m->session_locks == LOCKS_UNKNOWN && strcasestr(k->text, "advisory_lock") != NULL) {
@@ -201,6 +204,17 @@ static void send_next(struct call *k)
     }
 }
 
+/* For a request that may have run, and whose report will not come. Any statement can change the state
+ * through a function or a trigger. Only for COMMIT has the server said beforehand whether it does. */
+static void miss_report(struct call *k)
+{
+    sherd_connection *c = k->connection;
+    bool may_have_committed = k->was_idle || k->may_end_transaction;
+    c->has_unknown_state |= c->session.has_reports && !k->only_controls
+                                ? may_have_committed || k->has_completed
+                                : may_have_committed && c->session.has_changes;
+}
+
 void call_break(struct call *k, struct status *st)
 {
     bool may_have_committed = k->stage == CALL_RUNNING && (k->was_idle || k->may_end_transaction);
@@ -210,8 +224,10 @@ void call_break(struct call *k, struct status *st)
                                               "The statement may or may not have taken effect.")
                               : status_sql(UNAVAILABLE, "08006", "%s", st->message);
     status_free(st);
+    if (k->stage == CALL_RUNNING) {
+        miss_report(k);
+    }
     enter(k, CALL_ENDED);
-    k->connection->has_unknown_state |= k->connection->session.has_changes && may_have_committed;
     session_drop(k->connection, true);
     end(k, told);
 }
@@ -299,6 +315,7 @@ static void take_answer(struct call *k, struct status *st)
         } else if (strcmp(st->sqlstate, "25P02") == 0) {
             c->transaction = SHERD_IN_FAILED;
         } else {
+            miss_report(k);
             c->session.is_over = true;
         }
         end(k, st);

@@ -179,11 +179,13 @@ struct call {
     bool only_prepares;
     const char *text; /* of the last statement */
     bool has_several, may_end_transaction, rolls_back;
+    bool only_controls; /* It is one statement that begins or ends a transaction. */
 
     enum call_stage stage;
     struct grpc_sync_stream *stream;
     void *answer; /* while preparing or asking: the last message */
     bool was_idle, is_repeated, has_replies, has_report, has_committed;
+    bool has_completed; /* a statement */
     struct status *error; /* with which it has ended; the result takes it */
 
     struct arena *reply_arena;

@@ -127,7 +127,9 @@ struct status *state_take_loss(sherd_connection *c, const Sherd__V1__SessionStat
     }
     list_loss(&list, c->locks != LOCKS_NONE && !names_locks, locks);
     list_loss(&list, c->state->listens, "undelivered notifications");
-    list_loss(&list, c->has_unknown_state, "role, settings and temporary objects");
+    list_loss(&list, c->has_unknown_state,
+              c->state->n_digests > 0 ? "unreported changes of state"
+                                      : "role, settings and temporary objects");
     const char *doubt = c->has_unknown_state || c->locks == LOCKS_UNKNOWN ? ", if it had any" : "";
     c->state->n_unrestorable = 0;
     c->state->listens = false;

@@ -234,6 +234,13 @@ static bool is_rollback(const char *sql)
     return sql[strspn(sql, "; \t\r\n")] == '\0';
 }
 
+static bool begins_or_ends_transaction(const char *sql)
+{
+    return skip_word(&sql, "BEGIN") || skip_word(&sql, "COMMIT") || skip_word(&sql, "END") ||
+           skip_word(&sql, "ROLLBACK") || skip_word(&sql, "ABORT") ||
+           (skip_word(&sql, "START") && skip_word(&sql, "TRANSACTION"));
+}
+
 static struct status *start(sherd_connection *c, const struct sherd_statement *array, int count,
                             sherd_result **out)
 {
@@ -249,6 +256,7 @@ static struct status *start(sherd_connection *c, const struct sherd_statement *a
         result_destroy(r);
         return st;
     }
+    r->call.only_controls = !r->call.has_several && begins_or_ends_transaction(r->call.text);
     *out = r;
     return NULL;
 }

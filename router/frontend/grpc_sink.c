@@ -71,6 +71,9 @@ struct status *grpc_sink_report(struct fiber *f, struct grpc_sink *g, const stru
         report.notifications = notifications_sent + client_notifications_due(g->session);
         report.state = client_state_of(g->session, g->arena, known_state);
         g->has_locks = advisory_is_held(g->session, false);
+    } else if (g->feed != NULL) { /* Its end may have released locks, so its state is not sent. */
+        m.changes_state = session_is_lost(g->session) ||
+                          client_committed_digest(g->session) != g->committed_digest;
     }
     report.transaction = transaction;
     m.report = &report;
@@ -377,6 +380,7 @@ void grpc_sink_init(struct grpc_sink *g, struct grpc_relay *relay, struct sessio
         .is_bundling = q->bundle,
         .is_alone = q->n_batch == 0 && rest[strspn(rest, "; \t\r\n")] == '\0',
         .has_locks = advisory_is_held(s, false),
+        .committed_digest = q->report ? client_committed_digest(s) : 0,
         .rows_per_message = has_limit ? (int)q->rows_per_message : ROWS_PER_MESSAGE,
         .arena = arena_create(0),
         .notice_arena = arena_create(0),

@@ -33,10 +33,11 @@ struct grpc_sink {
     struct copy_feed *feed; /* NULL: the client does not know COPY, or has no session */
     bool binary;
     bool is_bundling;
-    bool is_alone;      /* The request has only one statement. */
-    bool is_discarding; /* The client wants no more rows. */
-    bool is_abandoned;  /* So the sink has cancelled the query. */
-    bool has_locks;     /* session-level advisory locks, as the client knows it */
+    bool is_alone;             /* The request has only one statement. */
+    bool is_discarding;        /* The client wants no more rows. */
+    bool is_abandoned;         /* So the sink has cancelled the query. */
+    bool has_locks;            /* session-level advisory locks, as the client knows it */
+    uint64_t committed_digest; /* client_committed_digest() when the call began */
     int rows_per_message;
     uint64_t row_count;
     struct arena *arena; /* of one message */

@@ -1,6 +1,8 @@
 /* Errors by the names that PL/pgSQL has for their SQLSTATEs, and which of them a handler catches. */
 #include "program.h"
 
+#include "session/client_state.h"
+
 /* clang-format off */
 static const struct {
     const char *sqlstate, *name;
@@ -161,6 +163,9 @@ struct status *pl_condition_named(const char *name, const char **out_sqlstate)
 /* Whether the transaction can go on after it. */
 static bool is_catchable(const struct status *error)
 {
+    if (error->routine != NULL && strcmp(error->routine, LOST_STATE_ROUTINE) == 0) {
+        return false; /* It could, but the client has to hear of the loss. */
+    }
     switch (error->code) {
     case STATUS_INVALID:
     case STATUS_CONSTRAINT:

@@ -4,14 +4,53 @@
 #include "answer.h"
 #include "base/check.h"
 #include "base/scoped.h"
+#include "catalog/mentions.h"
 #include "declared_state.h"
 #include "metadata/schema_tables.h"
 #include "plan/effects.h"
+#include "schema/change.h"
+#include "session/forward/guest.h"
 #include "session/functions/advisory_held.h"
 #include "session/settings/setting_rows.h"
 #include "session_internal.h"
 
 #include <xxhash.h>
+
+/* ---- currval() ---- */
+
+/* An entry of session.sequences with this id says that a lost session had values of currval().
+ * Reporting the values would make each INSERT change the state, and reporting them as lost would
+ * make nearly each failover fail. */
+static const uint64_t lost_sequences = UINT64_MAX;
+
+void client_note_lost_currval(struct session *s)
+{
+    currval_import(s, lost_sequences, 0);
+}
+
+struct status *client_take_lost_currval(struct session *s)
+{
+    struct session_sequence *q = NULL;
+    HASH_FIND(hh, s->sequences, &lost_sequences, sizeof(lost_sequences), q);
+    if (q == NULL || !q->is_defined) {
+        return NULL;
+    }
+    TRY(guest_decline(s));
+    q->is_defined = false;
+    struct status *st =
+        status_sql(INVALID, "57P01", "the session was lost with its currval() and lastval()");
+    return status_hint(status_routine(st, LOST_STATE_ROUTINE),
+                       "Use the value that nextval() or RETURNING has given.");
+}
+
+static bool has_currval(const struct session *s)
+{
+    const struct session_sequence *q = s->sequences;
+    while (q != NULL && !q->is_defined) {
+        q = q->hh.next;
+    }
+    return q != NULL;
+}
 
 /* ---- what can be restored ---- */
 
@@ -88,13 +127,41 @@ static bool may_repeat_default(const struct session_setting *v)
     return v->was_set && v->is_stored && !setting_needs_superuser(v->name);
 }
 
+/* SET takes a name, so a query first fails if the role has lost it. Any role can run that query,
+ * also on release 0.11, whereas DO needs a privilege and a new digest would always differ there. */
+static void add_role_check(struct session *s, struct arena *a, const char *name,
+                           Sherd__V1__SessionState *out)
+{
+    SCOPED_CATALOG(c, s->router);
+    const Sherd__V1__RoleDesc *role = catalog_role(c, slice_str(name));
+    if (role != NULL) {
+        const char *missing =
+            quoted(a, arena_printf(a, "OID %u, formerly %s", role->oid, name), '"');
+        out->restore[out->n_restore++] =
+            arena_printf(a,
+                         "SELECT (CASE WHEN pg_catalog.pg_get_userbyid(%u) <> E%s THEN E%s "
+                         "END)::pg_catalog.regrole",
+                         role->oid, quoted(a, name, '\''), quoted(a, missing, '\''));
+    }
+}
+
 static void list_restoring(struct session *s, struct arena *a, Sherd__V1__SessionState *out)
 {
     out->restore =
-        ARENA_ARRAY(a, char *, HASH_COUNT(s->settings) + HASH_COUNT(s->notify.channels) + 1);
+        ARENA_ARRAY(a, char *, 2 * HASH_COUNT(s->settings) + HASH_COUNT(s->notify.channels) + 2);
+    if (has_currval(s)) { /* Release 0.11 keeps it as a custom setting, so the digests differ. */
+        out->restore[out->n_restore++] = arena_strdup(a, "SET " LOST_CURRVAL_SETTING " = on");
+    }
     for (const struct session_setting *v = s->settings; v != NULL; v = v->hh.next) {
         if (v->start != NULL && strcmp(v->name, "role") == 0 && is_login_super(s)) {
             out->restore[out->n_restore++] = arena_strdup(a, "SET ROLE NONE"); /* until its turn */
+        }
+    }
+    for (const struct session_setting *v = s->settings; v != NULL; v = v->hh.next) {
+        const struct setting_def *d = setting_find(v->name);
+        const char *value = committed_value(s, v);
+        if (d != NULL && d->kind == SETTING_ROLE && value != NULL) {
+            add_role_check(s, a, identity_present_name(s, a, v, value), out);
         }
     }
     for (const struct listening *l = s->notify.channels; l != NULL; l = l->hh.next) {
@@ -122,7 +189,9 @@ static bool has_temporary_objects(struct session *s)
     bool found = false;
     if (s->temp_schema != 0) {
         struct catalog *c = catalog_current(s->router->catalog);
-        found = catalog_has_names_in(c, s->temp_schema);
+        SCOPED_ARENA(a);
+        found = catalog_has_names_in(c, s->temp_schema) || /* the cheap test for common kinds */
+                schema_contents(c, a, s->database_id, s->temp_schema).n > 0;
         catalog_unref(c);
     }
     return found;
@@ -146,18 +215,66 @@ static bool has_sql_statements(const struct session *s)
     return found;
 }
 
-#define NAME_IF_LOST(field, condition, what) (condition) ? (what) : NULL,
 #define LEAVE_OUT(...)
+#define CASE_OF(field, ...) case offsetof(struct session, field):
+
+/* Whether a field that SESSION_FAILOVER does not name has a value. */
+static inline bool has_undeclared(const struct session *s, size_t offset, size_t size)
+{
+    switch (offset) {
+        SESSION_FAILOVER(CASE_OF, CASE_OF, CASE_OF, CASE_OF, CASE_OF)
+        return false;
+    default:
+        break;
+    }
+    const uint8_t *bytes = (const uint8_t *)s + offset;
+    return bytes[0] != 0 || memcmp(bytes, bytes + 1, size - 1) != 0;
+}
+
+/* By the rule for retries, which says whether a field can outlast a call and change a result. */
+enum {
+    IS_STATE_FIXED = true,
+    IS_STATE_RESTORED = true,
+    IS_STATE_COMPARED = true,
+    IS_STATE_FORBIDS = true,
+    IS_STATE_DERIVED = false,
+    IS_STATE_SCOPED = false,
+    IS_STATE_UNSEEN = false
+};
+
+#define ADD_IF_LOST(field, condition, what) count = add_if(out, count, condition, what);
+#define ADD_IF_UNDECLARED(field, retry, ...)                                                       \
+    ADD_IF_LOST(field,                                                                             \
+                IS_STATE_##retry &&has_undeclared(s, offsetof(struct session, field),              \
+                                                  sizeof(__typeof__(s->field))),                   \
+                #field)
+#define PLUS_ONE(...) +1 // NOLINT(bugprone-macro-parentheses): it is a term of a sum
+enum { FIELD_COUNT = 0 SESSION_FIELDS(PLUS_ONE) };
+
+static inline size_t add_if(const char **list, size_t count, bool is_wanted, const char *name)
+{
+    if (is_wanted) {
+        list[count++] = name;
+    }
+    return count;
+}
+
+/* Gives the names of what a new session would lack, and returns how many they are. */
+static size_t name_lost(struct session *s, const char *out[FIELD_COUNT])
+{
+    size_t count = 0;
+    SESSION_FAILOVER(LEAVE_OUT, LEAVE_OUT, LEAVE_OUT, LEAVE_OUT, ADD_IF_LOST)
+    SESSION_FIELDS(ADD_IF_UNDECLARED)
+    return count;
+}
 
 static void list_unrestorable(struct session *s, struct arena *a, Sherd__V1__SessionState *out)
 {
-    const char *kinds[] = {SESSION_FAILOVER(NAME_IF_LOST, LEAVE_OUT)};
-    size_t count = sizeof(kinds) / sizeof(kinds[0]);
-    out->unrestorable = ARENA_ARRAY(a, char *, count);
-    for (size_t i = 0; i < count; i++) {
-        if (kinds[i] != NULL) {
-            out->unrestorable[out->n_unrestorable++] = arena_strdup(a, kinds[i]);
-        }
+    const char *names[FIELD_COUNT];
+    out->n_unrestorable = name_lost(s, names);
+    out->unrestorable = ARENA_ARRAY(a, char *, out->n_unrestorable);
+    for (size_t i = 0; i < out->n_unrestorable; i++) {
+        out->unrestorable[i] = arena_strdup(a, names[i]);
     }
 }
 
@@ -169,15 +286,7 @@ static const char *reset_statement(const struct session *s, const Sherd__V1__Ses
     for (const struct session_setting *v = s->settings; v != NULL; v = v->hh.next) {
         is_changed |= !text_is_same(committed_value(s, v), v->start);
     }
-    if (is_changed) {
-        return "DISCARD ALL";
-    }
-    for (const struct session_sequence *q = s->sequences; q != NULL; q = q->hh.next) {
-        if (q->is_defined) {
-            return "DISCARD SEQUENCES";
-        }
-    }
-    return "";
+    return is_changed ? "DISCARD ALL" : has_currval(s) ? "DISCARD SEQUENCES" : "";
 }
 
 static uint64_t mix(uint64_t digest, const char *text)
@@ -188,7 +297,7 @@ static uint64_t mix(uint64_t digest, const char *text)
 static uint64_t digest_of_state(struct session *s, const Sherd__V1__SessionState *state)
 {
     SCOPED_ARENA(names);
-    uint64_t digest = mix(0, state->reset);
+    uint64_t digest = mix(has_currval(s), state->reset);
     for (size_t i = 0; i < state->n_unrestorable; i++) {
         digest = mix(digest, state->unrestorable[i]);
     }
@@ -325,9 +434,31 @@ struct status *client_prepare(struct fiber *f, struct session *s,
 
 /* ---- the running call ---- */
 
+uint64_t client_committed_digest(struct session *s)
+{
+    const char *names[FIELD_COUNT];
+    uint64_t digest = 0;
+    for (size_t i = name_lost(s, names); i > 0; i--) {
+        digest = mix(digest, names[i - 1]);
+    }
+    for (const struct session_setting *v = s->settings; v != NULL; v = v->hh.next) {
+        const char *value = committed_value(s, v);
+        digest = text_is_same(value, v->start) ? digest : mix(mix(digest, v->name), value);
+    }
+    for (const struct listening *l = s->notify.channels; l != NULL; l = l->hh.next) {
+        digest = mix(digest, l->channel);
+    }
+    return digest;
+}
+
+/* A commit runs the deferred triggers and the queries of cursors WITH HOLD, which may change anything. */
 bool client_commit_changes_state(const struct session *s)
 {
-    bool changes = s->notify.now.changes > 0 || (s->temp_schema != 0 && s->schema != NULL);
+    bool changes = s->notify.now.changes > 0 || (s->temp_schema != 0 && s->schema != NULL) ||
+                   s->deferred.events.n > 0;
+    for (const struct portal *p = s->portals; p != NULL && !changes; p = p->hh.next) {
+        changes = p->is_hold && !p->is_held;
+    }
     for (const struct session_setting *v = s->settings; v != NULL && !changes; v = v->hh.next) {
         changes = !text_is_same(v->kept, committed_value(s, v));
     }

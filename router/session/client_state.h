@@ -17,7 +17,17 @@ struct status *client_prepare(struct fiber *f, struct session *s,
                               const Sherd__V1__PrepareStatementRequest *q, struct arena *a,
                               Sherd__V1__PrepareStatementReply *out) STATUS_MUST_CHECK;
 
+/* Of the state that a rollback would leave. It tells whether a call has changed that. */
+uint64_t client_committed_digest(struct session *s);
 bool client_commit_changes_state(const struct session *s);
+
+/* Setting this name says that the session replaces one in which currval() was defined. */
+#define LOST_CURRVAL_SETTING "sherd.lost_currval"
+void client_note_lost_currval(struct session *s);
+/* The `routine` of the error below. No exception handler catches such an error. */
+#define LOST_STATE_ROUTINE "lost_session_state"
+/* For a currval() or lastval() that is not defined. Returns 57P01 once after such a note, or NULL. */
+struct status *client_take_lost_currval(struct session *s) STATUS_MUST_CHECK;
 
 /* How many notifications session_notification() would give now. */
 size_t client_notifications_due(const struct session *s);

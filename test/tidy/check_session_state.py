@@ -29,6 +29,7 @@ ADVICE = f"""\
 A statement may run twice, on another node or on another loop without its client knowing.
 - For a field, add a row to {TABLE}, whose head explains the columns. If a statement can change a field of the
   session and a later one can see that, also copy it in restore_point_set() and restore_point_return().
+  A failover of libsherd fails while such a field is not zero, unless SESSION_FAILOVER names it.
 - For a function, add {{"name", RULE}} to function_rules in {DECLARED}, in the order of names.
   enum second_run explains the rules."""
 
@@ -76,15 +77,12 @@ def check_fields(headers, table, struct):
         yield f"field {name} is declared, but struct {struct} has none"
     if len(rows) < len(listed):
         yield f"a field of struct {struct} is declared twice"
-    failover = re.findall(r"[\w.]+", " ".join(map("".join, re.findall(r'LOST\(([\w.]+)|SAFE\("[^"]*"([^)]*)', table))))
     for name, (retry, forwarding, moving, note) in rows.items():
         for word, allowed in zip((retry, forwarding, moving), WORDS[struct]):
             if word not in allowed:
                 yield f"field {name}: {word} is none of {', '.join(allowed)}"
         if retry in ("RESTORED", "COMPARED", "FORBIDS") and not note:
             yield f"field {name}: say which code makes it {retry}"
-        if retry in ("RESTORED", "COMPARED", "FORBIDS") and struct == "session" and name not in failover:
-            yield f"field {name} is missing in SESSION_FAILOVER"
         if forwarding == "CARRIED" and struct != "session" and not fields.get(name, True):
             yield f"field {name}: only a number can be CARRIED"
 
@@ -139,7 +137,6 @@ def self_test():
                      "field other of struct session is not declared", "field gone is declared, but struct session has none",
                      f"field identity.name: SOMEHOW is none of {', '.join(RETRY)}",
                      "field inner.depth: NEVER is none of ALONG, ANEW, TIED", "field inner.depth: say which code makes it RESTORED",
-                     "field inner.depth is missing in SESSION_FAILOVER",
                      "field logged.origin of struct txn is not declared", "field options.read_only of struct txn is not declared",
                      "field written: only a number can be CARRIED", "field has_more of struct participant is not declared",
                      "field has_writes: GIVEN is none of OWN, CARRIED", "a field of struct table_use is declared twice",

@@ -26,6 +26,7 @@
 #include "catalog/type_facts.h"
 #include "schema/change.h"
 #include "schema/read_only.h"
+#include "session/client_state.h"
 #include "session/current_names.h"
 #include "session/forward/carried.h"
 #include "session/forward/guest.h"
@@ -656,6 +657,7 @@ static struct status *sequence_function(const struct session_call *c)
     }
     int64_t value = 0;
     if (!currval_get(c->s, d->id, &value)) {
+        TRY(client_take_lost_currval(c->s));
         return status_sql(INVALID, "55000",
                           "currval of sequence \"%s\" is not yet defined in this session", d->name);
     }
@@ -668,6 +670,7 @@ static struct status *lastval(const struct session_call *c)
     int64_t value = 0;
     if (!currval_get(c->s, c->s->last_sequence, &value) ||
         catalog_sequence_by_id(c->env->catalog, c->s->last_sequence) == NULL) {
+        TRY(client_take_lost_currval(c->s));
         return status_sql(INVALID, "55000", "lastval is not yet defined in this session");
     }
     TRY(identity_may_call(c->s, c->func->name, c->s->last_sequence));

@@ -7,6 +7,7 @@
 
 #include "node_settings.h"
 #include "planner_settings.h"
+#include "session/client_state.h"
 #include "session/forward/guest.h"
 #include "session/identity.h"
 #include "setting_rows.h"
@@ -585,6 +586,10 @@ static struct status *set_value(struct session *s, const char *name, const char 
     }
     if (d == NULL) {
         TRY(check_name(name));
+    }
+    if (scope == SET_IN_TXN && value != NULL && strcmp(name, LOST_CURRVAL_SETTING) == 0) {
+        client_note_lost_currval(s);
+        return NULL;
     }
     if (d == NULL && value != NULL && placement_setting_part(name) != NULL) {
         return status_hint(

@@ -387,6 +387,9 @@ def a_role_that_cannot_be_restored(cluster):
 def only_committed_temporary_tables_are_missed(cluster):
     for setup, error in (("BEGIN; CREATE TEMP TABLE x ()", None), ("CREATE TEMP TABLE x ()", "57P01"),
                          ("CREATE TEMP SEQUENCE x", "57P01"), ("CREATE DOMAIN pg_temp.x int", "57P01"),
+                         ("CREATE TEMP TABLE x (i serial PRIMARY KEY) ON COMMIT DROP", None),
+                         ("CREATE OPERATOR pg_temp.=== (function = int4eq, leftarg = int, rightarg = int)", "57P01"),
+                         ("CREATE TEXT SEARCH CONFIGURATION pg_temp.x (COPY = simple)", "57P01"),
                          ("CREATE TEMP TABLE x (); COMMIT; BEGIN; DROP TABLE x", "57P01")):
         with connect(cluster) as admin, connect(cluster) as db:
             pid = db.value(f"SELECT pg_backend_pid(); {setup}")
@@ -394,6 +397,60 @@ def only_committed_temporary_tables_are_missed(cluster):
             must(sdk.rollback(db.c))
             told = db.run("SELECT 1")
             assert (told.error and told.error[0]) == error, (setup, told)
+
+
+def what_is_not_restored_is_reported(cluster):
+    """SESSION_FAILOVER does not name the slots, so they stand for any field that nobody has declared."""
+    with connect(cluster) as admin, connect(cluster) as db:
+        for setup, lost in (("SELECT pg_create_logical_replication_slot('own', 'test_decoding', true)", "slots"),
+                            ("SET seed = 0.5", "random seed"), ("DO $$BEGIN EXECUTE 'PREPARE p AS SELECT'; END$$", "statements of PREPARE"),
+                            ("DECLARE k CURSOR WITH HOLD FOR SELECT", "cursors"),
+                            ("CREATE FUNCTION pg_temp.f() RETURNS int RETURN 1", "temporary objects")):
+            db.rows(setup)
+            terminate(admin, db)
+            assert db.run("SELECT 1").error == ("57P01", f"the session was lost with its {lost}"), setup
+            db.rows("SELECT 1")
+
+
+def a_lost_currval_is_reported_when_it_is_missed(cluster):
+    hidden = "DO $$BEGIN PERFORM {}; EXCEPTION WHEN OTHERS THEN END$$"
+    lost = ("57P01", "the session was lost with its currval() and lastval()")
+    with connect(cluster) as admin:
+        admin.rows("CREATE SEQUENCE missed; CREATE SEQUENCE other")
+        for node, call in (1, "lastval()"), (2, "currval('missed')"), (3, "currval('missed')"):  # Two of them forward calls.
+            with connect(cluster, node) as db:
+                db.rows("SET sherd.forward_calls = always")
+                db.rows("SELECT nextval('missed')")
+                for _ in range(2):
+                    assert db.run("SELECT pg_terminate_backend(pg_backend_pid()), pg_sleep(100)").error
+                    db.rows("SELECT 1")
+                if node > 1:
+                    drawn = db.value("SELECT nextval('other')")
+                    assert db.value("SELECT currval('other')") == drawn
+                assert db.run(hidden.format(call)).error == lost, (node, db.told)
+                assert db.run(f"SELECT {call}").error[0] == "55000", (node, db.told)
+        with connect(cluster) as db:
+            db.rows("SELECT nextval('missed')")
+            terminate(admin, db)
+            db.rows("SELECT 1")
+            must(sdk.reset(db.c))
+            assert db.run("SELECT lastval()").error[0] == "55000"
+
+
+def another_role_with_the_same_name_is_refused(cluster):
+    name = "\"it's \\ 100%\""
+    with connect(cluster) as admin:
+        admin.rows(f"CREATE ROLE {name}")
+        for kind in "ROLE", "SESSION AUTHORIZATION":
+            with connect(cluster) as db:
+                db.rows(f"SET {kind} {name}")
+                terminate(admin, db)
+                assert db.value("SELECT quote_ident(current_user)") == name
+                terminate(admin, db)
+                admin.rows(f"DROP ROLE {name}; CREATE ROLE {name}")
+                for _ in range(2):
+                    told = db.run("SELECT 1")
+                    assert told.error and re.search('cannot be restored: role "OID .*, formerly it', told.error[1]), told
 
 
 def a_drained_node_is_left_unless_state_would_be_lost(cluster):
@@ -438,6 +495,35 @@ def state_that_was_committed_without_a_report(_):
             assert (commit.error[0], (db.run("SELECT 1").error or [None])[0]) == ("08007", error), sql
 
 
+def a_call_without_a_report_may_have_changed_anything(_):
+    lost = ("57P01", "the session was lost with its unreported changes of state, if it had any")
+    end = "pg_terminate_backend(pg_backend_pid()), pg_sleep(100)"
+    # What has run before, the call that gets no answer, and the error of the next call.
+    calls = [("", "SET ROLE sherd", lost), ("", "INSERT INTO t VALUES (1)", lost), ("BEGIN", "SET app.x = 1; COMMIT", lost),
+             ("BEGIN; INSERT INTO t VALUES (1)", "COMMIT", lost), ("BEGIN; DECLARE k CURSOR WITH HOLD FOR SELECT", "COMMIT", lost),
+             ("", "BEGIN READ ONLY", None), ("BEGIN", "INSERT INTO t VALUES (1)", None), ("BEGIN; DELETE FROM t", "COMMIT", None)]
+    with Server() as s, ExitStack() as stack, ThreadPoolExecutor(len(calls)) as threads:
+        at = f"127.0.0.1:{s.start().ports['grpc']}"
+        clients = [stack.enter_context(Sherd(endpoints=at)) for _ in calls]
+        db = clients[0]
+        db.rows("""CREATE TABLE t (i int);
+            CREATE FUNCTION note() RETURNS trigger LANGUAGE plpgsql AS $$BEGIN SET app.x = 1; RETURN NULL; END$$;
+            CREATE CONSTRAINT TRIGGER note AFTER INSERT ON t INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION note()""")
+        for sql, error in ((f"DO $$BEGIN SET app.x = 2; COMMIT; PERFORM {end}; END$$", lost), (f"SELECT setseed(0); SELECT {end}", lost),
+                           (f"PREPARE p AS SELECT; SELECT {end}", lost), (f"SET app.x = 3; SELECT {end}", None)):
+            assert db.run(sql).error
+            assert db.run("SELECT 1").error == error, sql
+        for db, (before, _, _) in zip(clients, calls):
+            db.rows(before or "SELECT 1")
+        s.process.send_signal(signal.SIGSTOP)
+        os.waitpid(s.process.pid, os.WUNTRACED)
+        told = list(threads.map(lambda db, call: db.run(call[1], timeout_ms=1), clients, calls))
+        s.process.send_signal(signal.SIGCONT)
+        for db, unanswered, (*sql, error) in zip(clients, told, calls):
+            must(sdk.rollback(db.c))
+            assert unanswered.error[0] in ("08006", "08007") and db.run("SELECT 1").error == error, sql
+
+
 def a_stopping_node_asks_for_a_retry(_):
     with Server() as s, ThreadPoolExecutor(1) as thread:
         at = f"127.0.0.1:{s.start().ports['grpc']}"
@@ -477,7 +563,8 @@ def main():
              *[a_state_too_large_to_report_is_reset] * ("--long" in sys.argv), a_listener_whose_connection_broke_on_one_side,
              a_stopping_node_asks_for_a_retry, state_that_was_committed_without_a_report,
              a_set_outlasts_a_changed_default, a_new_session_that_differs_is_reported, a_statement_keeps_its_meaning_or_fails,
-             threads_share_a_pool, forks, credentials_are_renewed,
+             what_is_not_restored_is_reported, a_lost_currval_is_reported_when_it_is_missed, another_role_with_the_same_name_is_refused,
+             a_call_without_a_report_may_have_changed_anything, threads_share_a_pool, forks, credentials_are_renewed,
              a_role_that_cannot_be_restored, *[a_live_session_does_not_expire] * ("--long" in sys.argv),
              only_committed_temporary_tables_are_missed, a_drained_node_is_left_unless_state_would_be_lost,
              a_listener_with_a_lock_misses_nothing_after_its_error, a_listener_fails_over_to_a_discovered_node]
