@@ -13,7 +13,7 @@
  * 1. A call that has ended has left the true state of the transaction, or has dropped the session.
  * 2. An error of the transport means an unknown outcome, unless the request cannot have committed.
  * 3. The server keeps a statement's timeout. The deadline is only for a server that does not answer.
- * 4. A call that ends without a report leaves the state unknown, unless it cannot have changed it.
+ * 4. A statement that has succeeded without a report leaves the state unknown.
  */
 #include "internal.h"
 
@@ -204,15 +204,14 @@ static void send_next(struct call *k)
     }
 }
 
-/* For a request that may have run, and whose report will not come. Any statement can change the state
- * through a function or a trigger. Only for COMMIT has the server said beforehand whether it does. */
+/* For a request that may have run, and whose report will not come. The program is told 08007 for what it
+ * cannot know, so only changes of state that it has seen succeed are reported as lost. */
 static void miss_report(struct call *k)
 {
     sherd_connection *c = k->connection;
     bool may_have_committed = k->was_idle || k->may_end_transaction;
-    c->has_unknown_state |= c->session.has_reports && !k->only_controls
-                                ? may_have_committed || k->has_completed
-                                : may_have_committed && c->session.has_changes;
+    c->has_unknown_state |= (may_have_committed && c->session.has_changes) ||
+                            (c->session.has_reports && k->has_completed && !k->only_controls);
 }
 
 void call_break(struct call *k, struct status *st)

@@ -495,11 +495,11 @@ def state_that_was_committed_without_a_report(_):
             assert (commit.error[0], (db.run("SELECT 1").error or [None])[0]) == ("08007", error), sql
 
 
-def a_call_without_a_report_may_have_changed_anything(_):
+def calls_without_a_report(_):
     lost = ("57P01", "the session was lost with its unreported changes of state, if it had any")
     end = "pg_terminate_backend(pg_backend_pid()), pg_sleep(100)"
     # What has run before, the call that gets no answer, and the error of the next call.
-    calls = [("", "SET ROLE sherd", lost), ("", "INSERT INTO t VALUES (1)", lost), ("BEGIN", "SET app.x = 1; COMMIT", lost),
+    calls = [("", "SET ROLE sherd", None), ("", "INSERT INTO t VALUES (1)", None), ("BEGIN; SET app.x = 1", "COMMIT", lost),
              ("BEGIN; INSERT INTO t VALUES (1)", "COMMIT", lost), ("BEGIN; DECLARE k CURSOR WITH HOLD FOR SELECT", "COMMIT", lost),
              ("", "BEGIN READ ONLY", None), ("BEGIN", "INSERT INTO t VALUES (1)", None), ("BEGIN; DELETE FROM t", "COMMIT", None)]
     with Server() as s, ExitStack() as stack, ThreadPoolExecutor(len(calls)) as threads:
@@ -564,7 +564,7 @@ def main():
              a_stopping_node_asks_for_a_retry, state_that_was_committed_without_a_report,
              a_set_outlasts_a_changed_default, a_new_session_that_differs_is_reported, a_statement_keeps_its_meaning_or_fails,
              what_is_not_restored_is_reported, a_lost_currval_is_reported_when_it_is_missed, another_role_with_the_same_name_is_refused,
-             a_call_without_a_report_may_have_changed_anything, threads_share_a_pool, forks, credentials_are_renewed,
+             calls_without_a_report, threads_share_a_pool, forks, credentials_are_renewed,
              a_role_that_cannot_be_restored, *[a_live_session_does_not_expire] * ("--long" in sys.argv),
              only_committed_temporary_tables_are_missed, a_drained_node_is_left_unless_state_would_be_lost,
              a_listener_with_a_lock_misses_nothing_after_its_error, a_listener_fails_over_to_a_discovered_node]

@@ -355,9 +355,7 @@ class Trial:
         if any(what in loss for what in self.changed for loss in losses):
             raise Reported
         if state == "I" and not is_idle and fault != "terminate":  # The interrupted call may have ended without a report.
-            is_unreported = any("unreported changes" in loss for loss in losses)
-            same("report of a call without an answer", is_unreported or fault not in ("kill", "freeze"), True)
-            has_loss |= is_unreported
+            has_loss |= any("unreported changes" in loss for loss in losses)
         is_split = len(losses) == 2 and "advisory locks" in losses[0] and losses[1].endswith("its undelivered notifications")
         same("report of lost state", len(losses) - is_split, has_loss)
         same("state after a failover", *(c.rows(STATE) for c in self.clients))
