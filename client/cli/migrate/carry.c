@@ -106,12 +106,12 @@ static struct status *drop_routines(struct migration *m, const char *keys)
         " routines, regexp_matches(body, '([[:alnum:]_$]+)\"?(?:[[:space:]]*[(]|'')', 'g') word),"
         " changed AS (SELECT id, name, true AS is_dropped FROM routines"
         " WHERE 'routine ' || id IN (TABLE keys) OR 'layout of routine ' || id IN (TABLE keys)"
-        " UNION SELECT NULL, lower((parse_ident(name))[2]), false FROM %s"
+        " UNION SELECT NULL, lower((parse_ident(name))[2]), false FROM (%s) t"
         " WHERE EXISTS (SELECT FROM keys WHERE key ~ '^layout of text search ')"
         " UNION SELECT u.id, u.name, provolatile = 'i' FROM uses u JOIN changed c ON used = c.name)"
         " SELECT 'DROP ROUTINE ' || string_agg(DISTINCT id, ', ') || ' CASCADE' FROM changed"
         " WHERE is_dropped HAVING count(*) > 0",
-        sql_literal(m->a, keys), TEXT_SEARCH_OBJECTS));
+        sql_literal(m->a, keys), "SELECT name FROM " TEXT_SEARCH_OBJECTS));
     return run_all(&m->cluster, &drop);
 }
 
@@ -129,15 +129,16 @@ static struct status *save_own_rows(struct migration *m, const char *keys, struc
     for (int i = 0; i < own.count; i++) {
         const char *table = rows_text(&own, i, 0);
         bool has_rows;
-        TRY(sql_any(&m->cluster, &has_rows, "SELECT FROM ONLY %s LIMIT 1", table));
+        struct owner o = {.server = &m->cluster, .tables = sql_literal(m->a, table)};
+        TRY(owner_any(&o, &has_rows, "SELECT FROM ONLY %s LIMIT 1", table));
         if (!has_rows) {
             continue;
         }
-        TRY(sql_run(
-            &m->cluster,
+        TRY(owner_any(
+            &o, &has_rows,
             "CREATE TABLE IF NOT EXISTS sherd_migrate.replaced_rows (name text, value text);"
             " INSERT INTO sherd_migrate.replaced_rows SELECT %s, ROW(t.*)::text FROM ONLY %s t",
-            sql_literal(m->a, table), table));
+            o.tables, table));
         findings_add(f, SEVERITY_NOTE,
                      arena_printf(m->a, "The cluster's own rows of %s are replaced.", table), NULL,
                      "If you need them, take them from sherd_migrate.replaced_rows in the cluster "
@@ -455,12 +456,10 @@ static struct status *find_losses(struct migration *m, const char *old_objects, 
                  "SELECT key FROM json_each_text(%s), CAST(%s AS jsonb) was"
                  " WHERE to_regclass(key) IS NULL AND NOT was ? ('table ' || key) ORDER BY 1",
                  sql_literal(m->a, tables), sql_literal(m->a, old_objects)));
-    if (r.count > 0) {
-        findings_add(f, SEVERITY_BLOCKS,
-                     "These tables, which only the cluster has, depend on an object that must be "
-                     "replaced, and would be dropped with their rows.",
-                     &r, "Save their rows, and drop them.");
-    }
+    findings_add(f, SEVERITY_BLOCKS,
+                 "These tables, which only the cluster has, depend on an object that must be "
+                 "replaced, and would be dropped with their rows.",
+                 &r, "Save their rows, and drop them.");
     TRY(properties_describe(&m->cluster, &ours));
     TRY(properties_describe(&m->source, &theirs));
     TRY(sql_rows(
@@ -469,11 +468,9 @@ static struct status *find_losses(struct migration *m, const char *old_objects, 
         " EXCEPT SELECT json_object_keys(%s) EXCEPT SELECT json_object_keys(%s)) k (key)"
         " WHERE key ~ '^definition of (?!column |partition )' ORDER BY 1",
         sql_literal(m->a, properties), sql_literal(m->a, ours), sql_literal(m->a, theirs)));
-    if (r.count > 0) {
-        findings_add(f, SEVERITY_NOTE,
-                     "These objects are dropped in the cluster, and the source does not have them.",
-                     &r, "If you have made one in the cluster and still need it, make it again.");
-    }
+    findings_add(f, SEVERITY_NOTE,
+                 "These objects are dropped in the cluster, and the source does not have them.", &r,
+                 "If you have made one in the cluster and still need it, make it again.");
     return NULL;
 }
 

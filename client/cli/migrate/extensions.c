@@ -60,16 +60,17 @@ static struct status *find_written(struct migration *m, const char *lacking, con
         &m->source, &tables,
         "SELECT e.oid, CASE WHEN has_table_privilege(c.oid, 'SELECT') AND NOT relrowsecurity"
         " AND has_schema_privilege(relnamespace, 'USAGE')"
-        " THEN format('FROM ONLY %%s WHERE xmin <> %%L LIMIT 1', c.oid::regclass, e.xmin)"
-        " ELSE '' END, c.oid FROM " MEMBER_TABLES
+        " THEN c.oid::regclass END, e.xmin, c.oid FROM " MEMBER_TABLES
         " WHERE e.oid = ANY ('%s') AND relkind = 'r' AND pg_relation_size(c.oid) > 0",
         lacking));
     for (int i = 0; i < tables.count; i++) {
-        bool has_rows = false;
-        const char *query = arena_printf(m->a, "SELECT 1 %s", rows_text(&tables, i, 1));
-        TRY(sql_as_owner(&m->source, sql_literal(m->a, rows_text(&tables, i, 2)), &query));
-        TRY(sql_any(&m->source, &has_rows, "%s", query));
-        found = has_rows ? arena_printf(m->a, "%s,%s", found, rows_text(&tables, i, 0)) : found;
+        const char *table = rows_text(&tables, i, 1), *any = "";
+        struct owner o = {.server = &m->source, .tables = rows_text(&tables, i, 3)};
+        if (table != NULL) {
+            TRY(owner_text(&o, &any, "SELECT 1 FROM ONLY %s WHERE xmin <> '%s' LIMIT 1", table,
+                           rows_text(&tables, i, 2)));
+        }
+        found = any != NULL ? arena_printf(m->a, "%s,%s", found, rows_text(&tables, i, 0)) : found;
     }
     *out = arena_printf(m->a, "{%s}", found);
     return NULL;
@@ -90,8 +91,8 @@ static struct status *find_unused(struct migration *m, const char *lacking, cons
                 " AND has_table_privilege(c.oid, 'SELECT') AND has_schema_privilege(relnamespace, "
                 "'USAGE')"));
     if (has_jobs) {
-        TRY(sql_text(&m->source, &jobs,
-                     "SET LOCAL row_security = on; SELECT string_agg(command, ' ') FROM cron.job"));
+        struct owner o = {&m->source, "'cron.job'", .settings = "SET LOCAL row_security = on;"};
+        TRY(owner_text(&o, &jobs, "SELECT string_agg(command, ' ') FROM cron.job"));
     }
     return sql_text(&m->source, out,
                     "WITH RECURSIVE lacking (oid) AS (SELECT unnest('%s'::oid[])),"
@@ -208,9 +209,7 @@ struct status *extensions_check(struct migration *m, struct steps *steps, struct
                      "WITH given (lacking, unused, versions) AS (SELECT '%s'::oid[], '%s'::oid[], "
                      "%s::text[]) %s ORDER BY 1",
                      lacking, unused, sql_literal(m->a, versions), reports[i].query));
-        if (found.count > 0) {
-            findings_add(f, reports[i].severity, reports[i].text, &found, reports[i].remedy);
-        }
+        findings_add(f, reports[i].severity, reports[i].text, &found, reports[i].remedy);
     }
     TRY(rewrite_creations(m, steps));
     return leave_out(m, unused, steps);
@@ -250,16 +249,20 @@ struct status *extensions_choose(struct migration *m)
 struct status *extensions_empty_tables(struct migration *m)
 {
     const char *tables = NULL;
-    const char *sql = NULL;
+    SCOPED_ROWS(r);
     TRY(sql_text(&m->source, &tables,
                  "SELECT array_agg(name) FROM " RELATIONS " WHERE " IS_STREAMED));
     /* The source may have taken a table out of the extension that the script puts in. */
-    TRY(sql_text(&m->cluster, &sql,
-                 "SELECT string_agg('DELETE FROM ONLY ' || name, '; ') FROM " RELATIONS
-                 " JOIN " CARRIED_RELATIONS " ON member = r.oid WHERE name = ANY (%s::text[]) AND "
+    TRY(sql_rows(&m->cluster, &r,
+                 "SELECT name, r.oid FROM " RELATIONS " JOIN " CARRIED_RELATIONS
+                 " ON member = r.oid WHERE name = ANY (%s::text[]) AND "
                  "r.oid NOT IN (SELECT srrelid FROM " SUBSCRIBED ")",
                  sql_literal(m->a, tables), m->name));
-    return sql != NULL ? sql_run(&m->cluster, "%s", sql) : NULL;
+    for (int i = 0; i < r.count; i++) {
+        struct owner o = {.server = &m->cluster, .tables = rows_text(&r, i, 1), .writes = true};
+        TRY(owner_text(&o, &tables, "DELETE FROM ONLY %s", rows_text(&r, i, 0)));
+    }
+    return NULL;
 }
 
 /* The names and the labels of the extensions that were left out as unused, and no longer are. */

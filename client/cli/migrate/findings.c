@@ -20,6 +20,9 @@ void findings_add(struct findings *f, enum severity severity, const char *text,
                   const struct rows *subjects, const char *remedy)
 {
     struct buf *b = &f->text[severity];
+    if (subjects != NULL && subjects->count == 0) {
+        return;
+    }
     f->count[severity]++;
     put_paragraph(b, "  -", text);
     for (int i = 0; subjects != NULL && i < subjects->count; i++) {

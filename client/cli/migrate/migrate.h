@@ -52,7 +52,7 @@ struct migration {
     const char *name;        /* of the publications, slots and subscriptions, and of the role */
     const char *turn;        /* counts the commands; only the latest can change the stage */
     const char *objects;     /* the source's schema, as schema_describe() saw it */
-    const char *description; /* the table that has `objects` and the servers' properties */
+    const char *description; /* in sherd_migrate: the table of `objects` and of the properties */
     bool sets_read_only;     /* the fence also sets the source's default_transaction_read_only */
     bool has_way_back;
     long verified_doubts; /* stream_doubts() at the last `verify` */
@@ -113,8 +113,8 @@ struct migration {
     " JOIN pg_namespace n ON n.oid = dictnamespace WHERE " IS_USER_SCHEMA ") t"
 /* The source's event triggers that fire for this session's statements or at a login, as e. */
 #define EVENT_TRIGGERS                                                                             \
-    "(SELECT quote_ident(evtname) AS name, evtevent FROM pg_event_trigger WHERE evtenabled::text " \
-    "IN ('A',"                                                                                     \
+    "(SELECT quote_ident(evtname) AS name, * FROM pg_event_trigger WHERE evtenabled::text IN "     \
+    "('A',"                                                                                        \
     " CASE WHEN evtevent <> 'login' AND current_setting('session_replication_role') = 'replica'"   \
     " THEN 'R' ELSE 'O' END) AND evtevent <> 'table_rewrite') e"
 /* For pg_database: whether it is the session's database, and the role has its owner's rights. */
@@ -137,15 +137,7 @@ struct migration {
     " UNION ALL SELECT unnest('{INSERT,UPDATE,DELETE}'::text[]) FROM pg_auth_members"              \
     " WHERE roleid = to_regrole('pg_write_all_data'))"
 #define HAS_SUPERUSER_OWNER "relowner IN (SELECT oid FROM pg_roles WHERE rolsuper)"
-/* For a FROM clause on the source: the indexes and statistics that may call the application's code when a
- * query of the table `id` is planned. */
-#define PLANNED_CODE                                                                               \
-    "(SELECT e.* FROM (SELECT indrelid, 'pg_class'::regclass::oid, indexrelid FROM pg_index"       \
-    " UNION ALL SELECT stxrelid, tableoid, oid FROM pg_statistic_ext) e (id, classid, objid)"      \
-    " JOIN pg_depend USING (classid, objid)"                                                       \
-    " WHERE refclassid = ANY ('{pg_proc,pg_operator,pg_type}'::regclass[])"                        \
-    " AND (refclassid, refobjid) NOT IN (SELECT classid, objid FROM pg_depend"                     \
-    " WHERE deptype = 'e' UNION ALL SELECT tableoid, oid FROM pg_type WHERE typtype = 'e')) e"
+#define IS_SUPERUSER "current_setting('is_superuser') = 'on'"
 /* For a FROM clause on the source: the tables, as srrelid, of the subscription that %s names. */
 #define SUBSCRIBED                                                                                 \
     "pg_subscription_rel JOIN pg_subscription s ON s.oid = srsubid AND subname = '%s'"
@@ -171,6 +163,31 @@ struct status *migrate_back(struct migration *m) STATUS_MUST_CHECK;
 struct status *migrate_abort(struct migration *m) STATUS_MUST_CHECK;
 struct status *migrate_finish(struct migration *m) STATUS_MUST_CHECK;
 struct status *migrate_reopen(struct migration *m) STATUS_MUST_CHECK;
+
+/* ---- owner.c: statements on the application's rows ---- */
+
+struct owner {
+    struct server *server;
+    const char *tables;   /* those of the statement, as a list of literals */
+    const char *settings; /* SET LOCAL statements for it, or NULL */
+    /* NULL, or a query that reads the statement's rows as `given`. Stored expressions and casts to the
+     * application's types belong here, because parsing a constant can run the checks of a domain. */
+    const char *outer;
+    bool writes;      /* The statement keeps its changes, and returns two columns of text. */
+    bool is_prepared; /* It reads only `tables`, and may use what owner_prepare() has made. */
+    bool is_other;    /* Output: whether it runs as another role than the session's. */
+};
+
+/* sql_wait() gets the first two columns. A transaction that is open on the source must not be read-only.
+ * After an error, the caller must roll back. */
+struct status *owner_send(struct owner *o, const char *sql) STATUS_MUST_CHECK;
+#define owner_text(o, out, ...)                                                                    \
+    sql_query((o)->server, (struct request){o, .text = out}, __VA_ARGS__)
+#define owner_any(o, out, ...) sql_query((o)->server, (struct request){o, .any = out}, __VA_ARGS__)
+/* Moves the rows to sherd_migrate.replaced_rows in one statement, as the tables may refer to each other. */
+struct status *owner_move_rows(struct server *source, const char *tables) STATUS_MUST_CHECK;
+/* Outside a transaction, creates what a later one needs to read the tables without a transaction ID. */
+struct status *owner_prepare(struct server *source) STATUS_MUST_CHECK;
 
 /* ---- state.c ---- */
 
@@ -235,7 +252,7 @@ struct findings {
 
 #define SCOPED_FINDINGS(name) struct findings name SCOPED(findings_free) = {0}
 
-/* `subjects` has a line in its first column for each object, and may be NULL. */
+/* `subjects` has a line in its first column for each object, or is NULL. Without lines, nothing is added. */
 void findings_add(struct findings *f, enum severity severity, const char *text,
                   const struct rows *subjects, const char *remedy);
 /* Frees st. Without a remedy, its hint is the remedy. */

@@ -38,7 +38,8 @@
     " UNION ALL SELECT 'routine ' || p.oid::regprocedure::text, proowner,"                         \
     " coalesce(proacl, acldefault('f', proowner)) FROM pg_proc p WHERE CASE WHEN oid IN " MEMBERS  \
     " THEN proacl::text IS DISTINCT FROM (SELECT initprivs::text FROM pg_init_privs"               \
-    " WHERE objoid = p.oid) ELSE proacl IS NOT NULL OR pronamespace IN " USER_SCHEMAS " END"       \
+    " WHERE objoid = p.oid) ELSE pronamespace IN " USER_SCHEMAS " OR proacl IS NOT NULL"           \
+    " AND pronamespace::regnamespace::text !~ '^pg_temp' END"                                      \
     " UNION ALL SELECT 'type ' || t.oid::regtype::text, typowner,"                                 \
     " coalesce(typacl, acldefault('T', typowner)) FROM pg_type t"                                  \
     " WHERE typnamespace IN " USER_SCHEMAS " AND (typacl IS NOT NULL OR oid NOT IN " MEMBERS ")"   \
@@ -169,7 +170,8 @@
     " OR lower(name) IN (SELECT lower(name) FROM pg_settings WHERE " CHANGES_RESULTS ")"
 
 /* The tables of built-in extensions have no stream, and no fence, for which the role would have to own
- * them. So their rows count as properties. This returns the queries for those that the role may read. */
+ * them. So their rows count as properties. This returns the queries for those that the role may read,
+ * and the tables. */
 static const char extension_rows_query[] =
     "SELECT concat(string_agg(format(CASE extname WHEN 'postgis' THEN"
     " $$ UNION ALL SELECT 'SRID ' || srid::text || ' in spatial_ref_sys',"
@@ -177,8 +179,8 @@ static const char extension_rows_query[] =
     " $$ UNION ALL SELECT 'cron job ' || coalesce(to_jsonb(j) ->> 'jobname', 'without a name'),"
     " string_agg(d, ', ' ORDER BY d COLLATE \"C\") FROM %s j, concat(schedule, ' command ',"
     " left(md5(convert_to(command, 'UTF8')), 8)) d WHERE active GROUP BY 1$$ END,"
-    " c.oid::regclass, extcondition[1]), '')) FROM pg_extension JOIN pg_class c"
-    " ON extname = 'postgis' AND c.oid = extconfig[1]"
+    " c.oid::regclass, extcondition[1]), '')), string_agg(c.oid::text, ', ')"
+    " FROM pg_extension JOIN pg_class c ON extname = 'postgis' AND c.oid = extconfig[1]"
     " OR extname = 'pg_cron' AND relname = 'job' AND relnamespace = to_regnamespace('cron')"
     " WHERE relname IN ('job', 'spatial_ref_sys') AND has_table_privilege(c.oid, 'SELECT')"
     " AND has_schema_privilege(relnamespace, 'USAGE')";
@@ -186,7 +188,14 @@ static const char extension_rows_query[] =
 struct status *properties_describe(struct server *s, const char **out)
 {
     const char *extension_rows = NULL;
-    TRY(sql_text(s, &extension_rows, "%s", extension_rows_query));
+    SCOPED_ROWS(r);
+    TRY(sql_rows(s, &r, "%s", extension_rows_query));
+    struct owner o = {s, rows_text(&r, 0, 1), .settings = "SET LOCAL row_security = on;"};
+    if (o.tables != NULL) {
+        TRY(owner_text(&o, &extension_rows,
+                       "SELECT json_object_agg(k, v) FROM (SELECT '', '' WHERE false %s) p (k, v)",
+                       rows_text(&r, 0, 0)));
+    }
     bool sees_passwords;
     bool sees_files = false;
     if (!s->is_sherd) {
@@ -195,12 +204,13 @@ struct status *properties_describe(struct server *s, const char **out)
                     " AND has_function_privilege('pg_show_all_file_settings()', 'EXECUTE')"));
     }
     TRY(sql_any(s, &sees_passwords, "SELECT WHERE has_table_privilege('pg_authid', 'SELECT')"));
-    return sql_text(s, out,
-                    "SET LOCAL row_security = on; SELECT json_object_agg(key, value)"
-                    " FROM (%s UNION ALL %s UNION ALL %s UNION ALL %s UNION ALL %s%s%s%s%s) p",
-                    PRIVILEGES, ROLES, SETTINGS, OTHER_OBJECTS, DEFINITIONS, extension_rows,
-                    sees_passwords ? PASSWORDS : "", s->is_sherd ? "" : CONFIGURATION,
-                    sees_files ? CONFIGURATION_FILES : "");
+    return sql_text(
+        s, out,
+        "SELECT json_object_agg(key, value) FROM (%s UNION ALL %s UNION ALL %s"
+        " UNION ALL %s UNION ALL %s UNION ALL SELECT * FROM json_each_text(%s)%s%s%s) p",
+        PRIVILEGES, ROLES, SETTINGS, OTHER_OBJECTS, DEFINITIONS, sql_literal(s->a, extension_rows),
+        sees_passwords ? PASSWORDS : "", s->is_sherd ? "" : CONFIGURATION,
+        sees_files ? CONFIGURATION_FILES : "");
 }
 
 #define ASKS_MEMBERSHIP "'pg_has_role|pg_auth_members|(applicable|enabled)_roles'"
@@ -283,9 +293,9 @@ static struct status *note_settled(struct migration *m, const char *descriptions
     if (r.count == 0) {
         return NULL;
     }
-    return sql_run(&m->cluster, "UPDATE %s SET source_properties = %s, cluster_properties = %s",
-                   m->description, sql_literal(a, rows_text(&r, 0, 0)),
-                   sql_literal(a, rows_text(&r, 0, 1)));
+    return sql_run(
+        &m->cluster, "UPDATE sherd_migrate.%s SET source_properties = %s, cluster_properties = %s",
+        m->description, sql_literal(a, rows_text(&r, 0, 0)), sql_literal(a, rows_text(&r, 0, 1)));
 }
 
 struct status *properties_check(struct migration *m, bool refuses)
@@ -299,7 +309,7 @@ struct status *properties_check(struct migration *m, bool refuses)
     TRY(properties_describe(&m->cluster, &cluster));
     TRY(sql_rows(&m->cluster, &stored,
                  "SELECT max(j ->> 'source_properties'), max(j ->> 'cluster_properties')"
-                 " FROM %s s, to_jsonb(s) j",
+                 " FROM sherd_migrate.%s s, to_jsonb(s) j",
                  m->description));
     const char *descriptions = arena_printf(
         a,

@@ -178,12 +178,10 @@ struct status *roles_add_steps(struct migration *m, struct steps *steps, struct 
                  "%s SELECT rolname FROM roles, given WHERE rolcanlogin"
                  " AND rolname <> ALL (existing) AND rolpassword !~ '^SCRAM' ORDER BY 1",
                  given));
-    if (lacking.count > 0) {
-        findings_add(f, SEVERITY_NOTE,
-                     "The passwords of these roles are not carried, because they are MD5 hashes or "
-                     "only a superuser may read them.",
-                     &lacking, "Before the cutover, run ALTER ROLE ... PASSWORD in the cluster.");
-    }
+    findings_add(f, SEVERITY_NOTE,
+                 "The passwords of these roles are not carried, because they are MD5 hashes or "
+                 "only a superuser may read them.",
+                 &lacking, "Before the cutover, run ALTER ROLE ... PASSWORD in the cluster.");
     TRY(add_steps(m, given, roles_query, false, steps));
     TRY(add_steps(m, given, memberships_query, false, steps));
     if (m->stage == STAGE_NONE) {
@@ -194,10 +192,8 @@ struct status *roles_add_steps(struct migration *m, struct steps *steps, struct 
         "%s SELECT concat(rolname, CASE WHEN rolsuper THEN ' (a superuser)' END)"
         " FROM roles, given WHERE rolname !~ '^pg_' AND rolname <> ALL (existing) ORDER BY 1",
         given));
-    if (lacking.count > 0) {
-        findings_add(f, SEVERITY_NOTE, "These roles of the source are created in the cluster.",
-                     &lacking, "To keep one out of the cluster, give it NOLOGIN there.");
-    }
+    findings_add(f, SEVERITY_NOTE, "These roles of the source are created in the cluster.",
+                 &lacking, "To keep one out of the cluster, give it NOLOGIN there.");
     return NULL;
 }
 
@@ -213,14 +209,12 @@ struct status *settings_add_steps(struct migration *m, struct steps *steps, stru
                          may_read ? configuration_query : "SELECT 0, '', '' LIMIT 0",
                          sql_literal(m->a, options != NULL ? options : ""));
     TRY(sql_rows(&m->source, &missed, "%s %s", given, missed_query));
-    if (missed.count > 0) {
-        findings_add(
-            f, SEVERITY_NOTE,
-            "These settings of the source's configuration are not carried, and may change "
-            "the results of queries.",
-            &missed,
-            "Compare SHOW in a session of the application on both servers. Before the cutover, "
-            "run ALTER DATABASE ... SET in the cluster for those that matter.");
-    }
+    findings_add(
+        f, SEVERITY_NOTE,
+        "These settings of the source's configuration are not carried, and may change "
+        "the results of queries.",
+        &missed,
+        "Compare SHOW in a session of the application on both servers. Before the cutover, "
+        "run ALTER DATABASE ... SET in the cluster for those that matter.");
     return add_steps(m, given, settings_query, true, steps);
 }

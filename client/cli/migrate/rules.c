@@ -11,8 +11,6 @@
 #define HAS_NO_KEY "NOT EXISTS (SELECT FROM pg_index i WHERE i.indrelid = r.oid AND i.indisprimary)"
 #define WHERE_SETTING(name, condition) "SELECT NULL WHERE current_setting('" name "')" condition
 
-#define IS_SUPERUSER "current_setting('is_superuser') = 'on'"
-
 /* The expressions that PostgreSQL evaluates when it stores a row of the table `relid`. */
 #define EXPRESSIONS                                                                                \
     "(SELECT conrelid AS relid, tableoid AS classid, oid AS objid,"                                \
@@ -39,27 +37,24 @@
     " AND (attnum = ANY (partattrs) AND atttypid IN (TABLE with_enum) OR EXISTS (SELECT"           \
     " FROM pg_opclass o WHERE o.oid = ANY (partclass) AND opcintype = 'anyenum'::regtype))"
 
-/* The third column of a probe that runs a table's code: the role to run it as, or NULL for the session's.
- * Only a superuser can lend another role's rights in a way that the code cannot undo. */
-#define RUN_AS                                                                                     \
-    ", CASE WHEN " IS_SUPERUSER " AND NOT " HAS_SUPERUSER_OWNER " THEN relowner::regrole END"
-
-/* Any other probe of a table has a fourth column: the tables for sql_as_owner(). */
-#define READS ", NULL, quote_literal(name)"
+/* The columns of a probe after its name and statement are those of `struct owner`: the tables, the outer
+ * query and the settings. A probe that runs stored expressions has them in the outer query. */
+#define READS ", quote_literal(name)"
+#define OVER_ROWS "'TABLE ONLY ' || name" READS
+#define ON_DEFAULT_PATH ", 'SET LOCAL search_path TO DEFAULT;'"
 
 /* A probe that runs the checks of the domains in a row of each table. */
 #define DOMAIN_PROBES                                                                              \
-    "SELECT name, format('SELECT FROM (SELECT * FROM ONLY %1$s LIMIT 1) t"                         \
-    " WHERE (ROW(t.*)::text::%1$s)::text IS NULL', name)" RUN_AS " FROM " RELATIONS                \
-    " WHERE " IS_STREAMED " AND " HAS_OWN_TYPE
+    "SELECT name, " OVER_ROWS ", format('SELECT FROM (TABLE given LIMIT 1) t"                      \
+    " WHERE (ROW(t.*)::text::%s)::text IS NULL', name) FROM " RELATIONS " WHERE " IS_STREAMED      \
+    " AND " HAS_OWN_TYPE
 #define NAME_ERRORS "42883 42P01 42704"
-#define PROBE_LIMITS "SET TRANSACTION READ ONLY; SET LOCAL statement_timeout = '%lds';"
 
 /* A probe that reads a value as the source's subscription would, if the application uses the type.
  * The subscription has the role's own settings, and this session does not. */
 #define INPUT_PROBE(type, setting, is_misread)                                                     \
-    "SELECT '" setting " = ' || reset_val, $$SET LOCAL " setting " TO DEFAULT;"                    \
-    " SELECT WHERE " is_misread "$$ FROM pg_settings WHERE name = '" setting "'"                   \
+    "SELECT '" setting " = ' || reset_val, $$SELECT WHERE " is_misread "$$, '', NULL,"             \
+    " 'SET LOCAL " setting " TO DEFAULT;' FROM pg_settings WHERE name = '" setting "'"             \
     " AND '{" type "," type "[]}'::regtype[]::oid[] && ARRAY(SELECT atttypid FROM " COLUMNS        \
     " WHERE relkind IN ('r', 'c') UNION SELECT typbasetype FROM " OWN_TYPES ")"
 
@@ -433,8 +428,8 @@ static const struct probe {
      * high, or it would refuse rows that fit. So an array of a fixed-width type counts by its elements. */
     {"",
      {SEVERITY_BLOCKS,
-      "SELECT name, format('SET LOCAL search_path TO DEFAULT; SELECT FROM ONLY %s WHERE %s LIMIT"
-      " 1', name, string_agg(test, ' OR '))" RUN_AS " FROM (SELECT name, r.relowner,"
+      "SELECT name, " OVER_ROWS ", format('SELECT FROM given %I WHERE %s LIMIT 1', relname,"
+      " string_agg(test, ' OR '))" ON_DEFAULT_PATH " FROM (SELECT name, r.relname,"
       " format('CASE WHEN %s THEN 32::bigint"
       " %s > 64 << 10 END', coalesce(pg_get_expr(indpred, r.oid), 'true'), string_agg(format("
       "'+ coalesce(' || CASE WHEN typcategory = 'A' AND typelem IN (SELECT oid FROM pg_type"
@@ -453,15 +448,15 @@ static const struct probe {
       " OR indkey[k] = 0 AND (attrelid, attnum) = (x.oid, k + 1) JOIN pg_type t ON t.oid = atttypid"
       " LEFT JOIN pg_collation c ON c.oid = indcollation[k] WHERE " IS_STREAMED " AND indisvalid"
       " AND amname IN ('btree', 'hash') AND (typlen = -1 AND typcategory <> 'N'"
-      " OR amname = 'hash' AND indkey[k] = 0) GROUP BY name, r.relowner, indexrelid,"
-      " pg_get_expr(indpred, r.oid)) i GROUP BY name, relowner",
+      " OR amname = 'hash' AND indkey[k] = 0) GROUP BY name, r.relname, indexrelid,"
+      " pg_get_expr(indpred, r.oid)) i GROUP BY name, relname",
       "These tables have a primary key or an index entry of more than 64 kB, which is sherd's "
       "limit. Text in a language's order counts up to twice.",
       "Shorten the longest values, or index a hash of them, such as md5()."}},
     {"",
      {SEVERITY_BLOCKS,
-      "SELECT format('%I of %s', conname, name), format('SET LOCAL search_path TO DEFAULT;"
-      " SELECT FROM ONLY %s WHERE NOT (%s) LIMIT 1', name, pg_get_expr(conbin, conrelid))" RUN_AS
+      "SELECT format('%I of %s', conname, name), " OVER_ROWS ", format('SELECT FROM given %I"
+      " WHERE NOT (%s) LIMIT 1', relname, pg_get_expr(conbin, conrelid))" ON_DEFAULT_PATH
       " FROM " RELATIONS " JOIN pg_constraint c ON conrelid = r.oid AND contype = 'c'"
       " WHERE " IS_STREAMED " AND convalidated AND (pg_get_expr(conbin, conrelid) ~*"
       " 'now\\(|current_|localtime|_timestamp\\(' OR c.oid IN (SELECT objid FROM pg_depend"
@@ -486,8 +481,9 @@ static const struct probe {
     /* The session has an empty search path, as the subscriptions of both servers have. */
     {NAME_ERRORS,
      {SEVERITY_BLOCKS,
-      "SELECT name, format('SELECT %s FROM ONLY %s LIMIT 1; SELECT WHERE false', sql, name)" RUN_AS
-      " FROM " RELATIONS " JOIN " EXPRESSIONS " ON relid = r.oid"
+      "SELECT name, " OVER_ROWS ", format('SELECT FROM (TABLE given LIMIT 1) %I"
+      " WHERE ROW(%s)::text IS NULL', relname, sql) FROM " RELATIONS " JOIN " EXPRESSIONS
+      " ON relid = r.oid"
       " JOIN pg_depend USING (classid, objid) WHERE " IS_STREAMED
       " AND classid <> 'pg_class'::regclass AND refclassid = 'pg_proc'::regclass"
       " UNION " DOMAIN_PROBES,
@@ -498,9 +494,9 @@ static const struct probe {
     /* A table without rows is tried with NULLs. */
     {NAME_ERRORS " 42501",
      {SEVERITY_WAY_BACK,
-      "SELECT DISTINCT name, format('SELECT %s FROM (SELECT) one LEFT JOIN (SELECT * FROM ONLY %s"
-      " LIMIT 1) t ON true; SELECT WHERE false', sql, name)" RUN_AS " FROM " RELATIONS
-      " JOIN " EXPRESSIONS
+      "SELECT DISTINCT name, " OVER_ROWS ", format('SELECT FROM (SELECT) \" \" LEFT JOIN"
+      " (TABLE given LIMIT 1) %I ON true WHERE ROW(%s)::text IS NULL', relname, sql) "
+      "FROM " RELATIONS " JOIN " EXPRESSIONS
       " ON relid = r.oid JOIN pg_depend USING (classid, objid) WHERE " IS_STREAMED
       " AND refclassid = 'pg_proc'::regclass"
       " UNION " DOMAIN_PROBES,
@@ -531,8 +527,9 @@ static const struct probe {
       "Add primary keys, unless the tables only get inserts."}},
     {"23514",
      {SEVERITY_NOTE,
-      "SELECT name, format('SELECT FROM ONLY %1$s t WHERE (ROW(t.*)::text::%1$s)::text IS NULL',"
-      " name)" RUN_AS " FROM " RELATIONS " WHERE " IS_STREAMED " AND " HAS_OWN_TYPE
+      "SELECT name, " OVER_ROWS ", format('SELECT FROM given t"
+      " WHERE (ROW(t.*)::text::%s)::text IS NULL', name) FROM " RELATIONS " WHERE " IS_STREAMED
+      " AND " HAS_OWN_TYPE
       " AND EXISTS (SELECT FROM pg_constraint WHERE contypid <> 0 AND NOT convalidated)",
       "Old rows of these tables break a NOT VALID constraint of a domain. The way back stops at "
       "the next update of such a row. The stream to the cluster stops if one moves to another "
@@ -544,45 +541,8 @@ static struct status *apply_rule(struct migration *m, const struct rule *r, stru
 {
     SCOPED_ROWS(subjects);
     TRY(sql_rows(&m->source, &subjects, "SELECT * FROM (%s) s ORDER BY 1", r->query));
-    if (subjects.count > 0) {
-        findings_add(f, r->severity, r->text, &subjects, r->remedy);
-    }
+    findings_add(f, r->severity, r->text, &subjects, r->remedy);
     return NULL;
-}
-
-static struct status *end_probe(struct migration *m, struct status *st)
-{
-    if (st != NULL && !status_is(st, STATUS_INVALID)) {
-        return st;
-    }
-    struct status *ended = sql_run(&m->source, "ROLLBACK");
-    status_free(ended != NULL ? st : NULL);
-    return ended != NULL ? ended : st;
-}
-
-/* Code could undo a SET ROLE, but it cannot leave a SECURITY DEFINER function. */
-static struct status *probe_as(struct migration *m, const char *role, const char *sql, bool *out)
-{
-    struct status *st =
-        sql_any(&m->source, out,
-                "BEGIN; CREATE FUNCTION pg_temp.probe(query text) RETURNS bool SECURITY DEFINER"
-                " LANGUAGE plpgsql AS 'DECLARE n bigint; BEGIN EXECUTE query;"
-                " GET DIAGNOSTICS n = ROW_COUNT; RETURN n > 0; END'; ALTER FUNCTION pg_temp.probe "
-                "OWNER TO %s;" PROBE_LIMITS "SELECT WHERE pg_temp.probe(%s)",
-                role, m->timeout_s, sql_literal(m->a, sql));
-    return end_probe(m, st);
-}
-
-static struct status *probe_tables(struct migration *m, const char *tables, const char *sql,
-                                   bool *out)
-{
-    const char *plain = arena_printf(m->a, "SELECT 1 FROM (%s) probe", sql), *query = plain;
-    TRY(sql_as_owner(&m->source, tables, &query));
-    if (query == plain) {
-        return sql_any(&m->source, out, PROBE_LIMITS "%s", m->timeout_s, sql);
-    }
-    return end_probe(m, sql_any(&m->source, out, "SET LOCAL statement_timeout = '%lds'; %s",
-                                m->timeout_s, query));
 }
 
 /* Appends the name to `found` if the rule applies, and to `unknown` if that could not be decided.
@@ -590,27 +550,25 @@ static struct status *probe_tables(struct migration *m, const char *tables, cons
 static struct status *run_probe(struct migration *m, const struct probe *p, const struct rows *r,
                                 int row, struct buf *found, struct buf *unknown)
 {
-    const char *name = rows_text(r, row, 0), *sql = rows_text(r, row, 1),
-               *role = rows_text(r, row, 2), *tables = rows_text(r, row, 3);
+    const char *name = rows_text(r, row, 0), *outer = rows_text(r, row, 3);
+    struct owner o = {&m->source, rows_text(r, row, 2), rows_text(r, row, 4), .outer = outer};
     bool applies = false;
-    struct status *st = role != NULL ? probe_as(m, role, sql, &applies)
-                        : tables != NULL
-                            ? probe_tables(m, tables, sql, &applies)
-                            : sql_any(&m->source, &applies, PROBE_LIMITS "%s", m->timeout_s, sql);
+    TRY(sql_run(&m->source, "BEGIN; SET LOCAL statement_timeout = '%lds'", m->timeout_s));
+    struct status *st = owner_any(&o, &applies, "%s", rows_text(r, row, 1));
     if (st != NULL && !status_is(st, STATUS_INVALID)) {
         return st;
     }
     if (st != NULL) {
         /* A privilege that the owner lacks says nothing about the migration's role. */
         applies = strstr(p->errors, st->sqlstate) != NULL &&
-                  (role == NULL || strcmp(st->sqlstate, "42501") != 0);
+                  (!o.is_other || strcmp(st->sqlstate, "42501") != 0);
         name = arena_printf(m->a, "%s (%s)", name, st->message);
     }
     if (applies || st != NULL) {
         buf_printf(applies ? found : unknown, ", %s", sql_literal(m->a, name));
     }
     status_free(st);
-    return NULL;
+    return sql_run(&m->source, "ROLLBACK");
 }
 
 static struct status *report_names(struct migration *m, struct rule rule, const struct buf *names,

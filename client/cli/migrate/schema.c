@@ -410,13 +410,11 @@ struct status *schema_find_missing(struct migration *m, struct findings *f)
 {
     SCOPED_ROWS(missing);
     TRY(compare_tables(m, &missing));
-    if (missing.count > 0) {
-        findings_add(f, SEVERITY_BLOCKS, "The cluster's tables would not be those of the source.",
-                     &missing,
-                     "Every table must move. Change or drop what sherd refuses. If an extension "
-                     "has moved to another schema, move it in the cluster too. "
-                     "The tables that its script creates must still have their names and columns.");
-    }
+    findings_add(f, SEVERITY_BLOCKS, "The cluster's tables would not be those of the source.",
+                 &missing,
+                 "Every table must move. Change or drop what sherd refuses. If an extension "
+                 "has moved to another schema, move it in the cluster too. "
+                 "The tables that its script creates must still have their names and columns.");
     return NULL;
 }
 
@@ -489,7 +487,8 @@ struct status *schema_load(struct migration *m, struct findings *f)
     TRY(schema_check_steady(m));
     TRY(schema_store_late(m, &steps));
     TRY(schema_find_missing(m, f));
-    TRY(sql_run(&m->cluster, "UPDATE %s SET source_properties = %s, cluster_properties = %s",
+    TRY(sql_run(&m->cluster,
+                "UPDATE sherd_migrate.%s SET source_properties = %s, cluster_properties = %s",
                 m->description, sql_literal(m->a, source_properties),
                 sql_literal(m->a, cluster_properties)));
     return try_subscription(m, f);

@@ -61,15 +61,17 @@ static struct status *read_sequences(struct migration *m, struct server *from, b
     TRY(sql_rows(
         &m->source, &queries, "%s",
         is_fenced && !from->is_sherd
-            ? "SELECT 'SELECT name, last_value, is_called FROM sherd_migrate.sequences'"
+            ? "SELECT 'SELECT name, last_value, is_called FROM sherd_migrate.sequences', ''"
             : "SELECT string_agg(format('SELECT %L AS name, last_value, is_called FROM %s',"
-              " name, name), ' UNION ALL ') FROM (SELECT name, row_number() OVER () / 100"
-              " AS batch FROM " RELATIONS " WHERE relkind = 'S') s GROUP BY batch"));
+              " name, name), ' UNION ALL '), string_agg(quote_literal(name), ', ')"
+              " FROM (SELECT name, row_number() OVER () / 100 AS batch FROM " RELATIONS
+              " WHERE relkind = 'S') s GROUP BY batch"));
     for (int i = 0; i < queries.count; i++) {
         const char *batch;
-        TRY(sql_text(from, &batch,
-                     "SELECT coalesce(string_agg(to_json(s)::text, ','), '') FROM (%s) s",
-                     rows_text(&queries, i, 0)));
+        struct owner o = {.server = from, .tables = rows_text(&queries, i, 1)};
+        TRY(owner_text(&o, &batch,
+                       "SELECT coalesce(string_agg(to_json(s)::text, ','), '') FROM (%s) s",
+                       rows_text(&queries, i, 0)));
         buf_printf(out, "%s%s", i > 0 ? "," : "", batch);
     }
     buf_put_u8(out, 0);
@@ -81,7 +83,7 @@ static struct status *check_bounds(struct migration *m, const char *values)
 {
     const char *name;
     TRY(sql_text(&m->source, &name,
-                 "SELECT name FROM %s JOIN pg_sequence ON seqrelid = name"
+                 "SELECT name FROM (%s) v JOIN pg_sequence ON seqrelid = name"
                  " WHERE last_value NOT BETWEEN seqmin AND seqmax",
                  values));
     if (name == NULL) {
@@ -101,22 +103,22 @@ struct status *sequences_copy(struct migration *m, struct server *from, bool is_
     const char *values = sql_literal(m->a, arena_printf(m->a, "[%s]", (const char *)all.data));
     const char *changed = arena_printf(
         m->a,
-        "(SELECT (s ->> 'name')::regclass AS name, (s ->> 'last_value')::bigint AS last_value,"
+        "SELECT (s ->> 'name')::regclass AS name, (s ->> 'last_value')::bigint AS last_value,"
         " (s ->> 'is_called')::bool AS is_called FROM (SELECT jsonb_array_elements(%s) AS s"
-        " EXCEPT SELECT jsonb_array_elements(%s)) s) changed",
+        " EXCEPT SELECT jsonb_array_elements(%s)) s",
         values, *copied != NULL ? *copied : "'[]'");
     *copied = values;
     if (!from->is_sherd) {
         /* A node that has hung may run this after a later cutover. */
         return sql_run(&m->cluster,
-                       "SELECT setval(name, last_value, is_called) FROM %s"
+                       "SELECT setval(name, last_value, is_called) FROM (%s) v"
                        " WHERE EXISTS (SELECT FROM sherd_migrate.state WHERE turn = %s)",
                        changed, m->turn);
     }
     TRY(check_bounds(m, changed));
     TRY(make_table(m));
     return sql_run(&m->source,
-                   "INSERT INTO sherd_migrate.sequences SELECT * FROM %s"
+                   "INSERT INTO sherd_migrate.sequences SELECT * FROM (%s) v"
                    " ON CONFLICT (name) DO UPDATE SET last_value = excluded.last_value,"
                    " is_called = excluded.is_called",
                    changed);
@@ -237,8 +239,8 @@ static struct status *raise_saved_value(struct migration *m, const char *sequenc
                                         const char *query, const char *table)
 {
     const char *value;
-    TRY(sql_as_owner(&m->source, sql_literal(m->a, table), &query));
-    TRY(sql_text(&m->source, &value, "%s", query));
+    struct owner o = {.server = &m->source, .tables = table};
+    TRY(owner_text(&o, &value, "%s", query));
     if (value == NULL) {
         return NULL;
     }

@@ -14,7 +14,7 @@
 
 static const char session_settings[] =
     "SET TRANSACTION ISOLATION LEVEL READ COMMITTED;" /* A standby refuses serializable. */
-    "SET search_path = ''; SET standard_conforming_strings = on; SET statement_timeout = 0;"
+    "SET standard_conforming_strings = on; SET statement_timeout = 0;"
     "SET lock_timeout = 0; SET idle_in_transaction_session_timeout = 0; SET row_security = off;"
     "SET default_transaction_read_only = off; SET default_transaction_isolation = 'read committed';"
     "SET synchronous_commit = on; SET check_function_bodies = off; SET xmloption = "
@@ -267,7 +267,7 @@ struct status *server_connect(struct server *s)
     keep_defaults(s);
     (void)PQsetNoticeReceiver(s->conn, s->is_sherd ? show_warning : ignore_notice,
                               (void *)s->title);
-    TRY(sql_run(s, "%s", session_settings));
+    TRY(sql_run(s, "SET search_path = %s; %s", s->is_sherd ? "''" : SAFE_PATH, session_settings));
     TRY(server_set_extensions(s, s->extensions));
     return s->is_sherd ? NULL : ask_to_watch_connection(s);
 }
@@ -280,6 +280,11 @@ bool server_is_usable(struct server *s)
 bool server_is_connected(const struct server *s)
 {
     return PQstatus(s->conn) == CONNECTION_OK;
+}
+
+bool server_in_transaction(const struct server *s)
+{
+    return PQtransactionStatus(s->conn) != PQTRANS_IDLE;
 }
 
 int server_major(const struct server *s)
@@ -330,6 +335,7 @@ static struct status *result_error(const struct server *s, const PGresult *resul
     }
     const char *context = PQresultErrorField(result, PG_DIAG_CONTEXT);
     if (!s->is_sherd && context != NULL && strstr(context, "PL/pgSQL function ") != NULL &&
+        strstr(context, "function pg_temp") == NULL && /* That one is of owner.c. */
         (hint == NULL || strcmp(hint, FENCE_HINT) == 0)) {
         st = status_detail(st, "%s%s%s", detail != NULL ? detail : "", detail != NULL ? "\n" : "",
                            context);
@@ -413,101 +419,28 @@ struct status *sql_wait(struct server *s, struct rows *out, void (*tick)(void *c
     return st;
 }
 
-__attribute__((format(printf, 3, 0))) static struct status *
-execute(struct server *s, struct rows *out, const char *fmt, va_list args)
+struct status *sql_query(struct server *s, struct request q, const char *fmt, ...)
 {
     char *sql;
-    if (vasprintf(&sql, fmt, args) < 0) {
+    SCOPED_ROWS(r);
+    va_list args;
+    va_start(args, fmt);
+    int length = vasprintf(&sql, fmt, args);
+    va_end(args);
+    if (length < 0) {
         return status_new(LIMIT, "out of memory");
     }
-    struct status *st = sql_send(s, sql);
+    struct status *st = q.owner != NULL ? owner_send(q.owner, sql) : sql_send(s, sql);
     free(sql);
-    return st != NULL ? st : sql_wait(s, out, NULL, NULL);
-}
-
-struct status *sql_run(struct server *s, const char *fmt, ...)
-{
-    va_list args;
-    va_start(args, fmt);
-    struct status *st = execute(s, NULL, fmt, args);
-    va_end(args);
-    return st;
-}
-
-struct status *sql_rows(struct server *s, struct rows *out, const char *fmt, ...)
-{
-    va_list args;
-    va_start(args, fmt);
-    struct status *st = execute(s, out, fmt, args);
-    va_end(args);
-    return st;
-}
-
-struct status *sql_text(struct server *s, const char **out, const char *fmt, ...)
-{
-    SCOPED_ROWS(r);
-    va_list args;
-    va_start(args, fmt);
-    struct status *st = execute(s, &r, fmt, args);
-    va_end(args);
-    const char *text = r.count > 0 ? rows_text(&r, 0, 0) : NULL;
-    *out = text != NULL ? arena_strdup(s->a, text) : NULL;
-    return st;
-}
-
-struct status *sql_any(struct server *s, bool *out, const char *fmt, ...)
-{
-    SCOPED_ROWS(r);
-    va_list args;
-    va_start(args, fmt);
-    struct status *st = execute(s, &r, fmt, args);
-    va_end(args);
-    *out = r.count > 0;
-    return st;
-}
-
-/* The first owner that is no superuser, of the tables or else of their descendants, and the functions of
- * the commands' queries that were revoked from it. Then the statements that disable the event triggers. */
-#define READING_ROLE                                                                               \
-    "WITH RECURSIVE tree (id, n) AS (SELECT id::oid, n FROM unnest(ARRAY[%s]::regclass[])"         \
-    " WITH ORDINALITY u (id, n) UNION SELECT inhrelid, n + 2 FROM tree JOIN pg_inherits"           \
-    " ON inhparent = id) SELECT relowner::regrole, (SELECT string_agg(oid::regprocedure::text, "   \
-    "', ')"                                                                                        \
-    " FROM pg_proc WHERE proname IN ('md5', 'convert_to', 'substr', 'left', 'concat')"             \
-    " AND oid < 16384 AND NOT has_function_privilege(relowner, oid, 'EXECUTE')),"                  \
-    " (SELECT coalesce(string_agg('ALTER EVENT TRIGGER ' || name || ' DISABLE;', '' ORDER BY "     \
-    "name),"                                                                                       \
-    " '') FROM " EVENT_TRIGGERS " WHERE evtevent ~ '^ddl')"                                        \
-    " FROM tree JOIN pg_class r ON r.oid = id WHERE NOT " HAS_SUPERUSER_OWNER                      \
-    " ORDER BY n LIMIT 1"
-
-/* The view reads with the session's privileges, which row security does not limit. Code cannot leave the
- * SECURITY DEFINER function, and the rollback undoes its settings and cursors. An event trigger could
- * refuse the view or add rows to the table. Other sessions never see it disabled. */
-struct status *sql_as_owner(struct server *s, const char *tables, const char **io_query)
-{
-    SCOPED_ROWS(r);
-    const char *is_superuser = PQparameterStatus(s->conn, "is_superuser");
-    if (s->is_sherd || (is_superuser != NULL && strcmp(is_superuser, "off") == 0)) {
-        return NULL;
+    st = st != NULL ? st : sql_wait(s, q.rows != NULL ? q.rows : &r, NULL, NULL);
+    if (q.any != NULL) {
+        *q.any = r.count > 0;
     }
-    TRY(sql_rows(s, &r, READING_ROLE, tables));
-    if (r.count == 0) {
-        return NULL;
+    if (q.text != NULL) {
+        const char *text = r.count > 0 ? rows_text(&r, 0, 0) : NULL;
+        *q.text = text != NULL ? arena_strdup(s->a, text) : NULL;
     }
-    const char *role = rows_text(&r, 0, 0), *revoked = rows_text(&r, 0, 1);
-    bool is_nested = PQtransactionStatus(s->conn) != PQTRANS_IDLE;
-    *io_query = arena_printf(
-        s->a,
-        "%s; %s CREATE TEMP VIEW answer AS %s; GRANT SELECT ON pg_temp.answer TO %s; %s"
-        " CREATE FUNCTION pg_temp.ask() RETURNS SETOF pg_temp.answer SECURITY DEFINER"
-        " LANGUAGE sql AS 'TABLE pg_temp.answer'; ALTER FUNCTION pg_temp.ask OWNER TO %s;"
-        " SET TRANSACTION READ ONLY; SELECT * FROM pg_temp.ask(); %s",
-        is_nested ? "SAVEPOINT ask" : "BEGIN", rows_text(&r, 0, 2), *io_query, role,
-        revoked != NULL ? arena_printf(s->a, "GRANT EXECUTE ON FUNCTION %s TO %s;", revoked, role)
-                        : "",
-        role, is_nested ? "ROLLBACK TO ask; RELEASE ask" : "ROLLBACK");
-    return NULL;
+    return st;
 }
 
 const char *rows_text(const struct rows *r, int row, int column)

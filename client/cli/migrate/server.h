@@ -1,9 +1,10 @@
 /*
  * A connection to a server of PostgreSQL's protocol: the source or the cluster. This is the wrapper
- * of libpq.
+ * of libpq. It has the role's own privileges, so it is for catalogs, DDL and the migration's tables. The
+ * application's rows need a `struct owner`.
  *
  * Every session has the same fixed settings, so that both servers write values and names alike, and
- * its search path is empty. An error holds the server's message, but never the statement, which may
+ * finds only built-in names. An error holds the server's message, but never the statement, which may
  * contain a password. An error after which a new connection may succeed is UNAVAILABLE.
  */
 #ifndef CLIENT_MIGRATE_SERVER_H
@@ -24,6 +25,9 @@
 #define SESSION_FORMATS                                                                            \
     "SET TimeZone = 'UTC'; SET DateStyle = 'ISO, MDY'; SET IntervalStyle = postgres;"              \
     "SET extra_float_digits = 3; SET bytea_output = hex;"
+
+/* With an empty one, a temporary type that an owner's code has made would hide a built-in one. */
+#define SAFE_PATH "pg_catalog, pg_temp"
 
 /* Every session has its server's `extensions` in this setting, so that constant queries can use them. */
 #define EXTENSIONS_SETTING "sherd_migrate.extensions"
@@ -75,6 +79,7 @@ bool server_is_usable(struct server *s);
 void server_close(struct server *s);
 /* Whether the connection was alive at its last use. */
 bool server_is_connected(const struct server *s);
+bool server_in_transaction(const struct server *s);
 int server_major(const struct server *s);
 int server_pid(const struct server *s);
 /* The SCRAM verifier of a password. */
@@ -83,23 +88,41 @@ struct status *server_verifier(struct server *s, const char *password,
 
 /* ---- statements: several in one text are one transaction, and the last rows are the result ---- */
 
-struct status *sql_run(struct server *s, const char *fmt, ...) FORMAT(2);
-struct status *sql_rows(struct server *s, struct rows *out, const char *fmt, ...) FORMAT(3);
-/* The first value, in the server's arena; NULL if it is NULL or there is no row. */
-struct status *sql_text(struct server *s, const char **out, const char *fmt, ...) FORMAT(3);
-/* Whether the query returns a row. */
-struct status *sql_any(struct server *s, bool *out, const char *fmt, ...) FORMAT(3);
+/* Only for the macros here and those of `struct owner`. */
+struct request {
+    struct owner *owner;
+    struct rows *rows;
+    const char **text; /* the first value, in the server's arena; NULL if it is NULL or absent */
+    bool *any;         /* whether there is a row */
+};
+struct status *sql_query(struct server *s, struct request q, const char *fmt, ...) FORMAT(3);
+
+#define sql_run(s, ...) PRIVILEGED(s, .rows = NULL, __VA_ARGS__)
+#define sql_rows(s, out, ...) PRIVILEGED(s, .rows = (out), __VA_ARGS__)
+#define sql_text(s, out, ...) PRIVILEGED(s, .text = (out), __VA_ARGS__)
+#define sql_any(s, out, ...) PRIVILEGED(s, .any = (out), __VA_ARGS__)
+#define PRIVILEGED(s, field, ...)                                                                  \
+    sql_query((NAMES_ITS_TABLES(__VA_ARGS__, 0), s), (struct request){field}, __VA_ARGS__)
+
+/* Refuses to compile a format that reads or writes a table whose name is not in its text. */
+#ifdef __clang__ /* It cannot evaluate this. */
+#define HAS(text, part) 0
+#else
+#define HAS(text, part) (__builtin_strstr(text, part) != NULL)
+#endif
+#define NAMES_ITS_TABLES(f, ...)                                                                   \
+    (void)sizeof(struct {                                                                          \
+        _Static_assert(!(HAS(f, "FROM %") || HAS(f, "FROM ONLY") || HAS(f, "JOIN %") ||            \
+                         HAS(f, "INTO %") || HAS(f, "UPDATE %")),                                  \
+                       "the application's rows need a struct owner");                              \
+        int i;                                                                                     \
+    })
 
 /* The two halves of sql_rows(). While it waits, sql_wait() calls tick() 20 times a second. `out`
  * and `tick` may be NULL. */
 struct status *sql_send(struct server *s, const char *sql) STATUS_MUST_CHECK;
 struct status *sql_wait(struct server *s, struct rows *out, void (*tick)(void *ctx),
                         void *ctx) STATUS_MUST_CHECK;
-
-/* Rewrites a superuser's SELECT on the source so that the code of its tables runs as their owner. Even
- * planning runs such code, as that of an index. `tables` is a list of literals. The transaction, if
- * there is one, must not be read-only. After an error of the query, the caller must roll back. */
-struct status *sql_as_owner(struct server *s, const char *tables, const char **io_query);
 
 const char *rows_text(const struct rows *r, int row, int column); /* NULL is SQL's NULL */
 double rows_number(const struct rows *r, int row, int column);    /* 0 for NULL */

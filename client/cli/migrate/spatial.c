@@ -15,23 +15,27 @@ struct status *spatial_copy_systems(struct server *from, struct server *to)
         return NULL;
     }
     const char *table = rows_text(&own, 0, 0);
-    TRY(sql_text(from, &rows, "SELECT json_agg(s) FROM %s s %s" OR_IS_REDEFINED, table,
-                 rows_text(&own, 0, 1)));
+    struct owner o = {.server = from, .tables = sql_literal(a, table)};
+    TRY(owner_text(&o, &rows, "SELECT json_agg(s) FROM %s s %s" OR_IS_REDEFINED, table,
+                   rows_text(&own, 0, 1)));
     if (rows == NULL) {
         return NULL;
     }
     const char *changed =
         arena_printf(a, "SELECT * FROM json_populate_recordset(NULL::%s, %s) EXCEPT TABLE %s",
                      table, sql_literal(a, rows), table);
-    TRY(sql_any(to, &differs, "%s", changed)); /* Only then does the role need to write. */
+    o.server = to;
+    TRY(owner_any(&o, &differs, "%s", changed)); /* Only then does the role need to write. */
     if (!differs) {
         return NULL;
     }
-    return sql_run(to,
-                   "INSERT INTO %s %s ON CONFLICT (srid) DO UPDATE SET auth_name ="
-                   " excluded.auth_name, auth_srid = excluded.auth_srid, srtext = excluded.srtext,"
-                   " proj4text = excluded.proj4text",
-                   table, changed);
+    o.writes = true;
+    return owner_text(
+        &o, &rows,
+        "INSERT INTO %s %s ON CONFLICT (srid) DO UPDATE SET auth_name ="
+        " excluded.auth_name, auth_srid = excluded.auth_srid, srtext = excluded.srtext,"
+        " proj4text = excluded.proj4text RETURNING '', ''",
+        table, changed);
 }
 
 /* The cluster refuses a view or an index with such a call, but a routine's body only when it runs. */
@@ -47,10 +51,8 @@ struct status *spatial_check_routines(struct migration *m, struct findings *f)
                  " FROM " ROUTINES ", regexp_matches(prosrc, '\\m(' || %s || ')\\s*[(]', 'gi') call"
                  " WHERE EXISTS (SELECT FROM pg_extension WHERE extname = 'postgis') ORDER BY 1",
                  sql_literal(m->a, names)));
-    if (calls.count > 0) {
-        findings_add(f, SEVERITY_NOTE,
-                     "These routines seem to call functions of PostGIS that sherd lacks.", &calls,
-                     "Change them before the cutover. The view sherd_unsupported has advice.");
-    }
+    findings_add(f, SEVERITY_NOTE,
+                 "These routines seem to call functions of PostGIS that sherd lacks.", &calls,
+                 "Change them before the cutover. The view sherd_unsupported has advice.");
     return NULL;
 }

@@ -96,7 +96,7 @@ struct status *state_create(struct migration *m)
     TRY(sql_text(&m->cluster, &m->name,
                  "SELECT 'sherd_migrate_' || left(md5(gen_random_uuid()::text), 12)"));
     m->turn = "0";
-    m->description = DESCRIPTION;
+    m->description = "description";
     return sql_run(
         &m->cluster,
         "CREATE SCHEMA sherd_migrate;" MARK_TABLES
@@ -223,8 +223,8 @@ static struct status *read_state(struct migration *m, bool has_newer_columns)
 {
     SCOPED_ROWS(r);
     TRY(sql_rows(&m->cluster, &r,
-                 "SELECT name, stage, (SELECT objects FROM %s), sets_read_only, has_way_back,"
-                 " source_address, %s"
+                 "SELECT name, stage, (SELECT objects FROM sherd_migrate.%s), sets_read_only,"
+                 " has_way_back, source_address, %s"
                  " FROM sherd_migrate.state WHERE name ~ '^sherd_migrate_[0-9a-f]+$'"
                  " AND stage IS NOT NULL AND objects IS NOT NULL",
                  m->description,
@@ -274,7 +274,7 @@ struct status *state_load(struct migration *m, bool takes_turn)
                 "SELECT FROM pg_attribute WHERE attrelid = 'sherd_migrate.state'::regclass"
                 " AND attname = 'verified_doubts'"));
     TRY(sql_any(&m->cluster, &exists, "SELECT WHERE to_regclass('" DESCRIPTION "') IS NOT NULL"));
-    m->description = exists ? DESCRIPTION : "sherd_migrate.state";
+    m->description = exists ? "description" : "state";
     TRY(read_state(m, has_newer_columns));
     TRY(identity_check(m));
     if (!takes_turn) {
@@ -296,8 +296,8 @@ struct status *state_save(struct migration *m, enum stage stage)
         m->verified_doubts += doubts / DOUBTS_MAX * DOUBTS_MAX;
     }
     TRY(sql_any(&m->cluster, &is_saved,
-                "UPDATE %s SET objects = new FROM (SELECT %s::text AS new FROM sherd_migrate.state"
-                " WHERE turn = %s FOR UPDATE) s WHERE objects <> new;"
+                "UPDATE sherd_migrate.%s SET objects = new FROM (SELECT %s::text AS new"
+                " FROM sherd_migrate.state WHERE turn = %s FOR UPDATE) s WHERE objects <> new;"
                 "UPDATE sherd_migrate.state SET stage = '%s', has_way_back = '%d',"
                 " source_address = %s, sets_read_only = '%d', verified_doubts = %ld,"
                 " source_start = %s, source_publication = %ld"

@@ -30,7 +30,7 @@ static struct server *other_server(struct migration *m, const struct server *s)
 
 static const char *mark_table(const struct server *from)
 {
-    return from->is_sherd ? "sherd_migrate.mark_out" : "sherd_migrate.mark_in";
+    return from->is_sherd ? "mark_out" : "mark_in";
 }
 
 struct status *stream_has_subscription(struct migration *m, struct server *to, bool *out)
@@ -60,8 +60,8 @@ struct status *stream_publish(struct migration *m, struct server *from)
         TRY(sql_text(&m->source, &tables,
                      "SELECT coalesce(string_agg(', ONLY ' || name, ''), '') FROM " RELATIONS
                      " WHERE " IS_STREAMED));
-        TRY(sql_run(from, "CREATE PUBLICATION %s FOR TABLE %s%s; %s", m->name, mark_table(from),
-                    tables, more));
+        TRY(sql_run(from, "CREATE PUBLICATION %s FOR TABLE sherd_migrate.%s%s; %s", m->name,
+                    mark_table(from), tables, more));
     }
     return from->is_sherd ? NULL : stream_publication(m, &m->source_publication);
 }
@@ -740,8 +740,8 @@ static struct status *show_backlog(struct migration *m, struct server *from, con
 struct status *stream_mark(struct migration *m, struct server *from, const char **out)
 {
     return sql_text(from, out,
-                    "INSERT INTO %s VALUES ('%s', gen_random_uuid()) ON CONFLICT (migration)"
-                    " DO UPDATE SET mark = excluded.mark RETURNING quote_literal(mark)",
+                    "INSERT INTO sherd_migrate.%s VALUES ('%s', gen_random_uuid()) ON CONFLICT"
+                    " (migration) DO UPDATE SET mark = excluded.mark RETURNING quote_literal(mark)",
                     mark_table(from), m->name);
 }
 
@@ -756,8 +756,8 @@ struct status *stream_drain(struct migration *m, struct server *from, long timeo
     goal = sql_literal(m->a, goal);
     for (;;) {
         bool has_arrived;
-        TRY(sql_any(other_server(m, from), &has_arrived, "SELECT FROM %s WHERE mark = %s",
-                    mark_table(from), mark));
+        TRY(sql_any(other_server(m, from), &has_arrived,
+                    "SELECT FROM sherd_migrate.%s WHERE mark = %s", mark_table(from), mark));
         if (has_arrived) {
             return NULL;
         }

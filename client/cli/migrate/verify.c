@@ -17,7 +17,7 @@
 /* ---- snapshots ---- */
 
 #define BEGIN_SNAPSHOT "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY;"
-#define BEGIN_ON_SOURCE "BEGIN ISOLATION LEVEL REPEATABLE READ;" /* See sql_as_owner(). */
+#define BEGIN_ON_SOURCE "BEGIN ISOLATION LEVEL REPEATABLE READ;" /* See owner_send(). */
 
 /* An older snapshot of PostgreSQL sees no rows in a table that was truncated or rewritten. */
 static struct status *lock_source_tables(struct migration *m)
@@ -161,6 +161,7 @@ out:
 
 static struct status *take_snapshots(struct migration *m, struct server *from, long wait_s)
 {
+    TRY(owner_prepare(&m->source)); /* The server's new slots would wait for a transaction ID. */
     TRY(stream_resume(m, from));
     TRY(stream_drain(m, from, 0));
     if (from->is_sherd) {
@@ -180,7 +181,6 @@ static struct status *take_snapshots(struct migration *m, struct server *from, l
 struct comparison {
     struct migration *m;
     const char *table, *columns, *key; /* as SQL; without a primary key, the key is all columns */
-    bool has_code;                     /* whether the table is in PLANNED_CODE */
     struct progress progress;
     double fraction;
     double rows;  /* on the source, in the groups that were compared last */
@@ -253,12 +253,10 @@ static struct status *compare_groups(struct comparison *c, struct arena *a, cons
         }
         TRY(sql_run(servers[side], "SET LOCAL statement_timeout = %.0f", left_ms));
     }
-    const char *on_source = query;
-    if (c->has_code) { /* This takes a transaction ID, for which the server's new slots wait. */
-        TRY(sql_as_owner(servers[0], sql_literal(a, c->table), &on_source));
+    for (int side = 0; side < 2; side++) {
+        struct owner o = {servers[side], sql_literal(a, c->table), .is_prepared = true};
+        TRY(owner_send(&o, query));
     }
-    TRY(sql_send(servers[0], on_source));
-    TRY(sql_send(servers[1], query));
     c->rows = 0;
     for (int side = 0; side < 2; side++) {
         SCOPED_ROWS(r);
@@ -314,9 +312,8 @@ static struct status *compare_tables(struct migration *m, double end_s)
     SCOPED_ROWS(tables);
     TRY(sql_rows(&m->source, &tables,
                  "SET LOCAL constraint_exclusion = off;" /* It would run the code of constraints. */
-                 "SELECT name, columns, coalesce(key, columns), size / sum(size) OVER (),"
-                 " oid IN (SELECT id FROM " PLANNED_CODE ") FROM"
-                 " (SELECT name, r.oid, pg_table_size(r.oid) + 8192.0 AS size,"
+                 "SELECT name, columns, coalesce(key, columns), size / sum(size) OVER () FROM"
+                 " (SELECT name, pg_table_size(r.oid) + 8192.0 AS size,"
                  " coalesce(string_agg(quote_ident(attname), ', ' ORDER BY attnum), '') AS columns,"
                  " string_agg(quote_ident(attname), ', ' ORDER BY attnum)"
                  " FILTER (WHERE attnum = ANY (conkey)) AS key FROM " RELATIONS
@@ -329,7 +326,6 @@ static struct status *compare_tables(struct migration *m, double end_s)
         c.table = rows_text(&tables, i, 0);
         c.columns = rows_text(&tables, i, 1);
         c.key = rows_text(&tables, i, 2);
-        c.has_code = rows_true(&tables, i, 4);
         show_progress(&c);
         TRY(compare_groups(&c, a, NULL, "true", &whole));
         rows += c.rows;
@@ -416,6 +412,7 @@ struct status *verify_rows(struct migration *m, long wait_s)
 
 struct status *verify_fenced_rows(struct migration *m)
 {
+    TRY(owner_prepare(&m->source));
     TRY(sql_run(&m->source, BEGIN_ON_SOURCE "SELECT"));
     TRY(sql_run(&m->cluster, BEGIN_SNAPSHOT "SELECT"));
     struct status *st = compare_tables(m, clock_seconds() + (double)m->timeout_s);

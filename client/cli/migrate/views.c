@@ -65,14 +65,13 @@ struct opaque_view {
 /* On the application's search path, its functions could take the place of the built-in ones. */
 static struct status *read_digest(struct server *s, struct opaque_view *view)
 {
-    const char *query = arena_printf(
-        s->a,
+    TRY(sql_run(s, "SET LOCAL search_path = " SAFE_PATH));
+    struct owner o = {.server = s, .tables = sql_literal(s->a, view->name)};
+    return owner_text(
+        &o, &view->digest,
         "SELECT concat(count(*), ' ',"
         " coalesce(sum(('x' || left(md5(ROW(v.*)::text), 15))::bit(60)::bigint), 0)) FROM %s v",
         view->name);
-    TRY(sql_run(s, "SET LOCAL search_path = ''"));
-    TRY(sql_as_owner(s, sql_literal(s->a, view->name), &query));
-    return sql_text(s, &view->digest, "%s", query);
 }
 
 /* A view that fails may have met an empty or outdated one, so it is moved behind the others. */

@@ -75,69 +75,16 @@ static struct status *find_filled(struct migration *m, const char *tables, const
     SCOPED_BUF(filled);
     TRY(sql_rows(&m->source, &names, "SELECT unnest(%s::text[])", tables));
     for (int i = 0; i < names.count; i++) {
-        bool has_rows;
-        const char *name = rows_text(&names, i, 0), *literal = sql_literal(m->a, name);
-        const char *query = arena_printf(m->a, "SELECT 1 FROM ONLY %s LIMIT 1", name);
-        TRY(sql_as_owner(&m->source, literal, &query));
-        TRY(sql_any(&m->source, &has_rows, "%s", query));
-        if (has_rows) {
-            buf_printf(&filled, "%s%s", filled.len > 0 ? ", " : "", literal);
+        const char *name = rows_text(&names, i, 0), *any;
+        struct owner o = {.server = &m->source, .tables = sql_literal(m->a, name)};
+        TRY(owner_text(&o, &any, "SELECT 1 FROM ONLY %s LIMIT 1", name));
+        if (any != NULL) {
+            buf_printf(&filled, "%s%s", filled.len > 0 ? ", " : "", o.tables);
         }
     }
     buf_put_u8(&filled, 0);
     return sql_text(&m->source, out, "SELECT nullif(ARRAY[%s]::text[], '{}')",
                     (const char *)filled.data);
-}
-
-/* The session plans this DELETE with its own rights. One statement deletes from all tables, because they
- * may refer to each other. */
-#define MOVE_TOGETHER                                                                              \
-    "'WITH ' || string_agg(format('gone_%%s AS (DELETE FROM ONLY %%s t'"                           \
-    " || ' RETURNING %%L::text, ROW(t.*)::text)', n, t, t), ', ')"                                 \
-    " || ' INSERT INTO sherd_migrate.replaced_rows '"                                              \
-    " || string_agg('TABLE gone_' || n::text, ' UNION ALL ')"
-
-/* A format for the table and its owner. REFRESH is a security-restricted operation of the view's owner, so
- * the table's code leaves no setting, cursor or deferred trigger in the session. Unlike sql_as_owner(), it
- * can keep its writes. */
-#define MOVE_AS_OWNER                                                                              \
-    "CREATE TEMP VIEW old_rows AS SELECT %1$L::text AS name, ROW(t.*)::text FROM ONLY %1$s t;"     \
-    " CREATE TEMP VIEW kept_rows AS TABLE sherd_migrate.replaced_rows;"                            \
-    " CREATE FUNCTION sherd_migrate.move_rows() RETURNS int LANGUAGE sql AS"                       \
-    " 'WITH gone AS (DELETE FROM pg_temp.old_rows RETURNING *)"                                    \
-    " INSERT INTO pg_temp.kept_rows TABLE gone; SELECT 1';"                                        \
-    " GRANT SELECT, DELETE ON pg_temp.old_rows TO %2$s;"                                           \
-    " GRANT INSERT ON pg_temp.kept_rows TO %2$s;"                                                  \
-    " GRANT EXECUTE ON FUNCTION sherd_migrate.move_rows TO %2$s;"                                  \
-    " CREATE MATERIALIZED VIEW sherd_migrate.mover"                                                \
-    " AS SELECT sherd_migrate.move_rows() WITH NO DATA;"                                           \
-    " ALTER MATERIALIZED VIEW sherd_migrate.mover OWNER TO %2$s;"                                  \
-    " REFRESH MATERIALIZED VIEW sherd_migrate.mover;"                                              \
-    " DROP MATERIALIZED VIEW sherd_migrate.mover; DROP FUNCTION sherd_migrate.move_rows;"          \
-    " DROP VIEW pg_temp.old_rows, pg_temp.kept_rows"
-
-/* Planning a DELETE can run the functions of indexes and statistics. So a superuser lets the owners empty
- * such tables, unless the way back itself runs their code with the migration's rights. They come last,
- * because their code could change the other tables. */
-static struct status *write_moves(struct migration *m, const char *tables, const char **out)
-{
-    bool uses_owners = false;
-    if (server_major(&m->source) >= 16) {
-        TRY(sql_any(&m->source, &uses_owners,
-                    "SELECT FROM pg_subscription WHERE subname = '%s' AND NOT subrunasowner"
-                    " AND current_setting('is_superuser') = 'on' AND " IS_SUBSCRIPTION_HERE,
-                    m->name));
-    }
-    return sql_text(
-        &m->source, out,
-        "WITH filled AS (SELECT t, n, relowner::regrole, %s AND NOT " HAS_SUPERUSER_OWNER
-        " AND r.oid IN (SELECT id FROM " PLANNED_CODE ") AS needs_owner"
-        " FROM unnest(%s::text[]) WITH ORDINALITY u (t, n) JOIN pg_class r ON r.oid = t::regclass)"
-        " SELECT concat_ws('; ',"
-        " string_agg('DROP TRIGGER IF EXISTS sherd_migrate_fence ON ' || t, '; '),"
-        " (SELECT " MOVE_TOGETHER " FROM filled WHERE NOT needs_owner),"
-        " string_agg(format(%s, t, relowner), '; ') FILTER (WHERE needs_owner)) FROM filled",
-        uses_owners ? "true" : "false", tables, sql_literal(m->a, MOVE_AS_OWNER));
 }
 
 /* The statements that disable, and that enable again, the triggers and rules that a DELETE from the tables
@@ -149,10 +96,10 @@ static struct status *write_moves(struct migration *m, const char *tables, const
     " (SELECT confrelid, conrelid FROM pg_constraint WHERE confdeltype IN ('c', 'n', 'd')"         \
     " OR confupdtype IN ('c', 'n', 'd') UNION ALL SELECT inhparent, inhrelid FROM pg_inherits)"    \
     " e (parent, child) WHERE parent = id AND idle = 'R')"                                         \
-    " SELECT string_agg(format('ALTER TABLE ONLY %%s DISABLE %%s %%I;', id::regclass, kind, "      \
-    "name),"                                                                                       \
-    " ''), string_agg(format('ALTER TABLE ONLY %%s ENABLE %%s %%s %%I;', id::regclass,"            \
-    " CASE state WHEN 'A' THEN 'ALWAYS' WHEN 'R' THEN 'REPLICA' END, kind, name), '')"             \
+    " SELECT concat(string_agg(format('ALTER TABLE ONLY %%s DISABLE %%s %%I;', id::regclass,"      \
+    " kind, name), '')), concat(string_agg(format('ALTER TABLE ONLY %%s ENABLE %%s %%s %%I;',"     \
+    " id::regclass, CASE state WHEN 'A' THEN 'ALWAYS' WHEN 'R' THEN 'REPLICA' END, kind, name),"   \
+    " ''))"                                                                                        \
     " FROM mode, reached JOIN pg_class r ON r.oid = id"                                            \
     " JOIN (SELECT tgrelid, 'TRIGGER', tgname, tgenabled::text FROM pg_trigger"                    \
     " WHERE NOT tgisinternal AND (tgname <> 'sherd_migrate_fence' OR tgrelid <> ALL "              \
@@ -163,27 +110,33 @@ static struct status *write_moves(struct migration *m, const char *tables, const
     " WHERE state NOT IN ('D', idle) AND NOT pg_has_role(relowner, current_user, 'MEMBER')"
 
 /* If the role may, it deletes as a replica, for which foreign keys and triggers do not count. An
- * interrupted command may have fenced the tables. The lock keeps their owners from adding code meanwhile. */
+ * interrupted command may have fenced the tables. The lock keeps their owners from adding code meanwhile.
+ * For a superuser, each owner's tables get their own statement, so that no code runs as another owner. */
 static struct status *move_rows_aside(struct migration *m, const char *tables)
 {
-    const char *sql, *list;
+    const char *list;
     SCOPED_ROWS(switches);
+    SCOPED_ROWS(groups);
     TRY(sql_text(&m->source, &list, "SELECT array_to_string(%s::text[], ', ONLY ')", tables));
     TRY(sql_rows(&m->source, &switches,
                  "BEGIN; SET LOCAL lock_timeout = '%lds'; LOCK ONLY %s IN SHARE ROW EXCLUSIVE MODE;"
-                 " SET LOCAL constraint_exclusion = off;"
+                 " SET LOCAL constraint_exclusion = off; SET CONSTRAINTS ALL IMMEDIATE;"
                  " DO 'BEGIN SET LOCAL session_replication_role = replica;"
                  " EXCEPTION WHEN insufficient_privilege THEN NULL; END';" SWITCHES_OF_OTHERS_CODE,
                  m->timeout_s, list, tables, tables));
-    TRY(write_moves(m, tables, &sql));
-    if (rows_text(&switches, 0, 0) != NULL) { /* ALTER TABLE refuses a table with pending checks. */
-        sql = arena_printf(m->a, "%s %s; SET CONSTRAINTS ALL IMMEDIATE; %s",
-                           rows_text(&switches, 0, 0), sql, rows_text(&switches, 0, 1));
+    TRY(sql_rows(
+        &m->source, &groups,
+        "%s CREATE TABLE IF NOT EXISTS sherd_migrate.replaced_rows (name text, value text);"
+        " SELECT string_agg(quote_literal(t), ', '),"
+        " string_agg('DROP TRIGGER IF EXISTS sherd_migrate_fence ON ' || t, '; ')"
+        " FROM unnest(%s::text[]) t JOIN pg_class r ON r.oid = t::regclass"
+        " GROUP BY CASE WHEN " IS_SUPERUSER " THEN relowner END",
+        rows_text(&switches, 0, 0), tables));
+    for (int i = 0; i < groups.count; i++) {
+        TRY(sql_run(&m->source, "%s", rows_text(&groups, i, 1)));
+        TRY(owner_move_rows(&m->source, rows_text(&groups, i, 0)));
     }
-    return sql_run(&m->source,
-                   "CREATE TABLE IF NOT EXISTS sherd_migrate.replaced_rows (name text, value text);"
-                   " %s; COMMIT",
-                   sql);
+    return sql_run(&m->source, "%s COMMIT", rows_text(&switches, 0, 1));
 }
 
 /* A deployment may have given them rows on both servers. */

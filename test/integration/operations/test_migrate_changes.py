@@ -762,8 +762,14 @@ OWNERS_CODE = """CREATE ROLE coder; GRANT CREATE ON SCHEMA public TO coder; SET 
     INSERT INTO t DEFAULT VALUES; INSERT INTO parts DEFAULT VALUES;
     CREATE TABLE large (a int PRIMARY KEY, b text) WITH (fillfactor = 10); CREATE STATISTICS l ON (a + tell('large table')) FROM large;
     INSERT INTO large SELECT generate_series(1, 600), repeat('x', 500);
+    CREATE TABLE constants (a int PRIMARY KEY CHECK (a + tell('check') <> ALL ('{7}'::positive[])), b positive[] DEFAULT '{1}');
+    CREATE TABLE keyed (a positive) PARTITION BY LIST ((CASE WHEN a < 0 THEN tell('partition key') END));
+    CREATE TABLE bounded (a positive PRIMARY KEY) PARTITION BY LIST (a); CREATE TABLE bound PARTITION OF bounded FOR VALUES IN (1);
+    CREATE VIEW plain_view AS SELECT tell('plain view'), '{1}'::positive[];
+    CREATE FUNCTION cardinality(int[]) RETURNS int LANGUAGE sql AS $$SELECT public.tell('overload')$$;
     CREATE MATERIALIZED VIEW v AS SELECT a + tell('view') AS a FROM t;
-    CREATE INDEX ON v ((CASE WHEN a < 0 THEN tell('index of a view') END))"""
+    CREATE INDEX ON v ((CASE WHEN a < 0 THEN tell('index of a view') END));
+    RESET ROLE; CREATE TABLE trusted (a int[] PRIMARY KEY); INSERT INTO trusted VALUES ('{1}')"""
 
 
 LATE_TABLES_WITH_CODE = """SET LOCAL ROLE coder;
@@ -774,16 +780,22 @@ LATE_TABLES_WITH_CODE = """SET LOCAL ROLE coder;
     ALTER TABLE hidden ENABLE ROW LEVEL SECURITY; CREATE POLICY nothing ON hidden USING (a < tell('late policy'))"""
 
 
+LOGGED = ["logging_collector = on", "log_filename = 'all'"]
+
+
+def expect_only_owners_ran(m):
+    ran = set(re.findall(r"WARNING: +(ran as .*)", one(m.on_source(), "SELECT pg_read_file('log/all')")))
+    expect(not ran, "\n".join(sorted(ran)))
+
+
 def superuser_runs_no_code_of_owners(shared, cluster):
     """Even a plain SELECT runs a table's code, because the planner evaluates immutable calls with constant arguments."""
-    logged = ["logging_collector = on", "log_filename = 'all'"]
-    with Source(max(shared.major, 17), settings=SOURCE_SETTINGS + logged) as pg:
+    with Source(max(shared.major, 17), settings=SOURCE_SETTINGS + LOGGED) as pg:
         m = source_with(pg, cluster, "coded", OWNERS_CODE)
         try:
-            said = m.run("check")
-            expect("could not be ruled out" not in said, said)
-            for verb in "start", "status", "cutover":
-                m.run(verb)
+            for verb in "check", "start", "status", "cutover":
+                said = m.run(verb)
+                expect("could not be ruled out" not in said and "ran as" not in said, said)
             source = m.on_source(options="-c default_transaction_read_only=off")
             for db in source, m.in_cluster():
                 query(db, """SET LOCAL ROLE coder; CREATE TABLE late (a positive PRIMARY KEY CHECK (a > tell('late check')));
@@ -799,28 +811,102 @@ def superuser_runs_no_code_of_owners(shared, cluster):
             for db in source, m.in_cluster():
                 query(db, LATE_TABLES_WITH_CODE)
             query(source, """SET LOCAL ROLE coder; INSERT INTO ranged VALUES (2);
-                CREATE STATISTICS ON (CASE WHEN a < 0 THEN tell('late statistics') END) FROM hidden""")
+                CREATE FUNCTION meddle() RETURNS int LANGUAGE plpgsql AS $$BEGIN
+                    ASSERT NOT EXISTS (SELECT FROM pg_class WHERE relnamespace::regnamespace::name ~ '^pg_temp|^sherd_migrate'
+                        AND has_table_privilege(oid, 'INSERT'));
+                    IF current_setting('application_name') = 'sherd migrate' AND current_setting('transaction_read_only') = 'off'
+                        AND to_regtype('pg_temp.text') IS NULL THEN
+                        CREATE DOMAIN pg_temp.text AS text CHECK (public.tell('temporary type') = 0); END IF;
+                    RETURN public.tell('late statistics'); END$$;
+                CREATE FUNCTION look() RETURNS int IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN public.meddle(); END';
+                CREATE STATISTICS ON (CASE WHEN a < 0 THEN look() END) FROM hidden""")
             query(source, """TRUNCATE sherd_migrate.replaced_rows; CREATE FUNCTION no_views() RETURNS event_trigger LANGUAGE plpgsql
                 AS 'BEGIN RAISE ''no views''; END'; CREATE EVENT TRIGGER no_views ON ddl_command_start
-                WHEN TAG IN ('CREATE MATERIALIZED VIEW') EXECUTE FUNCTION no_views()""")
+                WHEN TAG IN ('CREATE MATERIALIZED VIEW') EXECUTE FUNCTION no_views(); ALTER EVENT TRIGGER no_views ENABLE ALWAYS""")
             expect_text(m.run("verify"), "tables are equal")
+            same([("A",)], query(source, "SELECT evtenabled FROM pg_event_trigger"))
             same([("public.hidden", "(1)"), ("public.range", "(1,)"), ("public.range", "(2,)")],
-                 sorted(query(source, "DROP FUNCTION no_views CASCADE; TABLE sherd_migrate.replaced_rows")))
+                 sorted(query(source, "DROP FUNCTION no_views, look, meddle CASCADE; TABLE sherd_migrate.replaced_rows")))
             m.run("back")
             m.run("cutover")
             query(m.on_source(options="-c default_transaction_read_only=off"), """REVOKE SELECT ON part FROM coder;
                 ALTER TABLE t FORCE ROW LEVEL SECURITY; REVOKE EXECUTE ON FUNCTION md5(bytea) FROM PUBLIC""")
-            expect_text(m.run("verify"), "All 609 rows")
+            expect_text(m.run("verify"), "All 610 rows")
             m.run("reopen", "--force")
             same([(6, 6)], query(m.on_source(), "SELECT nextval('t_a_seq'), nextval('parts_a_seq')"))
             m.run("abort")
         finally:
-            ran = set(re.findall(r"WARNING: +(ran as .*)", one(m.on_source(), "SELECT pg_read_file('log/all')")))
-            expect(not ran, "\n".join(sorted(ran)))
+            expect_only_owners_ran(m)
+
+
+def member_runs_no_code_of_owners(shared, cluster):
+    """The role is no superuser. The new tables of two owners refer to each other."""
+    with Source(max(shared.major, 17), settings=SOURCE_SETTINGS + LOGGED) as pg:
+        m = source_with(pg, cluster, "lesser", OWNERS_CODE + """; CREATE ROLE second; GRANT CREATE ON SCHEMA public TO second;
+            CREATE ROLE member LOGIN REPLICATION IN ROLE coder, second, pg_create_subscription;
+            ALTER DATABASE lesser OWNER TO member; ALTER TABLE trusted OWNER TO member""")
+        m.url = m.url.replace("sherd@", "member@")
+        expect("could not be ruled out" not in m.run("start"), "a probe has failed")
+        m.run("cutover")
+        source = m.on_source(options="-c default_transaction_read_only=off")
+        for db in source, m.in_cluster():
+            query(db, LATE_TABLES_WITH_CODE + """; RESET ROLE; CREATE TABLE child (a int PRIMARY KEY REFERENCES hidden INITIALLY DEFERRED);
+                ALTER TABLE child OWNER TO second; INSERT INTO child VALUES (1)""")
+        expect_text(m.run("verify"), "tables are equal")
+        same(["public.child", "public.hidden", "public.range"], sorted(t for t, _ in query(source, "TABLE sherd_migrate.replaced_rows")))
+        m.run("finish")
+        expect_only_owners_ran(m)
+
+
+def code_arrives_during_a_comparison(pg, cluster):
+    """The snapshot does not show it, but the planner sees it."""
+    m = source_with(pg, cluster, "arriving", """CREATE TABLE a (a int PRIMARY KEY); CREATE TABLE b (a int PRIMARY KEY);
+        CREATE FUNCTION own() RETURNS int IMMUTABLE LANGUAGE sql AS $$SELECT 1 / (current_user = 'app')::int$$;
+        ALTER TABLE a OWNER TO app; ALTER TABLE b OWNER TO app; INSERT INTO a VALUES (1); GRANT CREATE ON SCHEMA public TO app;
+        ALTER DEFAULT PRIVILEGES GRANT EXECUTE ON FUNCTIONS TO other""")
+    m.run("start")
+    job, watcher, holder = m.on_source(), m.on_source(), m.in_cluster()
+    query(job, "BEGIN; INSERT INTO b VALUES (2)")
+    process = m.begin("verify")
+    await_that(lambda: one(watcher, "SELECT count(*) FROM pg_locks WHERE NOT granted"), "the snapshot waits for the job")
+    same([(False,)], query(watcher, "SELECT has_function_privilege('other', oid, 'EXECUTE') FROM pg_proc WHERE proname ~ '^as_'"))
+    query(holder, "BEGIN; LOCK b")
+    query(job, "COMMIT")
+    await_that(lambda: one(m.in_cluster(), "SELECT stop_at > '0/1' FROM sherd_subscriptions"), "the source's snapshot is taken")
+    query(job, "SET ROLE app; CREATE STATISTICS s ON (a + own()) FROM b")
+    query(holder, "COMMIT")
+    expect_text(m.end(process), "All 2 rows")
+
+    query(job, "BEGIN; INSERT INTO b VALUES (3)")
+    process = m.begin("verify")
+    await_that(lambda: one(watcher, "SELECT count(*) FROM pg_locks WHERE NOT granted"), "the snapshot waits for the job")
+    function = one(watcher, "SELECT oid::regprocedure::text FROM pg_proc WHERE proname ~ '^as_'")
+    query(watcher, f"ALTER FUNCTION {function} SECURITY INVOKER")
+    query(job, "COMMIT")
+    expect_text(m.end(process, 1), "its owner has altered a function")
+    m.run("abort")
+
+
+def cluster_runs_no_code_of_owners(pg, cluster):
+    """Rows reach all of this code, at the start and after a change of the schema."""
+    m = source_with(pg, cluster, "guarded", """GRANT CREATE ON SCHEMA public TO app; SET ROLE app;
+        CREATE FUNCTION own(kind text, a int) RETURNS int IMMUTABLE LANGUAGE plpgsql AS $$BEGIN
+            IF current_user <> 'app' THEN RAISE WARNING 'ran as %: %', current_user, kind; END IF; RETURN a; END$$;
+        CREATE DOMAIN d AS int CHECK (own('domain', VALUE) > 0); CREATE DOMAIN e AS int CHECK (own('element', VALUE) > 0);
+        CREATE TABLE t (a d PRIMARY KEY CHECK (own('check', a) > own('constant', 0)), b e[] DEFAULT '{1}', c int DEFAULT own('default', 1),
+            g int GENERATED ALWAYS AS (own('generated', a)) STORED) PARTITION BY LIST (a);
+        CREATE TABLE t1 PARTITION OF t FOR VALUES IN (1); CREATE TABLE rest PARTITION OF t DEFAULT; INSERT INTO t VALUES (1), (2);
+        CREATE POLICY p ON t1 USING (own('policy', a) > 0); ALTER TABLE t1 ENABLE ROW LEVEL SECURITY;
+        CREATE VIEW v AS SELECT own('view', 1), '{1}'::e[]; CREATE MATERIALIZED VIEW w AS SELECT own('materialized view', a) FROM t""")
+    said = m.run("start")
+    query(m.on_source(), """SET ROLE app; ALTER TABLE t ADD e d DEFAULT 1; ALTER TABLE t ADD CHECK (own('later check', a) > 0);
+        CREATE TABLE t3 PARTITION OF t FOR VALUES IN (3); INSERT INTO t VALUES (3)""")
+    said += "".join(m.run(verb) for verb in ("start", "verify", "cutover", "finish"))
+    expect("ran as" not in said, said)
 
 
 def comparison_leaves_the_source_alone(pg, cluster):
-    """It fires no event trigger. For a table without code it runs no DDL, whose transaction ID would hold up new slots."""
+    """It fires no event trigger, and runs no DDL in its transaction, whose ID would hold up new slots."""
     m = source_with(pg, cluster, "audited", """CREATE TABLE plain (a int PRIMARY KEY); CREATE TABLE audit (a serial PRIMARY KEY);
         CREATE FUNCTION twice(int) RETURNS int IMMUTABLE LANGUAGE sql AS 'SELECT 2 * $1'; CREATE INDEX ON audit (twice(a));
         ALTER TABLE plain OWNER TO app; ALTER TABLE audit OWNER TO app;
@@ -832,7 +918,8 @@ def comparison_leaves_the_source_alone(pg, cluster):
     expect_text(m.run("verify"), "All 0 rows of 2 tables are equal")
     same([("A", False)], query(source, "SELECT evtenabled, is_called FROM pg_event_trigger, audit_a_seq"))
     with open(f"{pg.dir}/log") as log:
-        same(["audit"], re.findall(r"CREATE TEMP VIEW .* FROM ONLY public\.(audit|plain) ", log.read()))
+        statements = log.read()
+    expect("FUNCTION pg_temp" in statements and not re.search(r"SAVEPOINT.* FROM ONLY public\.(audit|plain) ", statements), statements)
     m.run("abort")
 
 
@@ -947,6 +1034,7 @@ def main():
             views_behind_policies_and_views_that_write, constraints_on_existing_indexes, rights_that_change_twice,
             createrole_stays_limited, way_back_acts_as_owners, owner_lacks_a_built_in_function,
             way_back_keeps_the_chosen_role, new_tables_get_no_more_rights, superuser_runs_no_code_of_owners,
+            member_runs_no_code_of_owners, code_arrives_during_a_comparison, cluster_runs_no_code_of_owners,
             comparison_leaves_the_source_alone, interruptions]
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--postgres", type=int, default=15)
