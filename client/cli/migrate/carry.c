@@ -73,10 +73,9 @@ static const char *const drop_queries[] = {
     " UNION ALL SELECT 'label ' || type || '.' || label, 'DROP TYPE IF EXISTS ' || type"
     " FROM (" ENUM_LABELS ") e"
     " UNION ALL SELECT " COLUMN_NAME ", 'DROP TYPE IF EXISTS ' || name FROM " COLUMNS
-    " WHERE relkind = 'c'"
-    " UNION ALL SELECT 'layout of schema ' || nspname, format('DROP SCHEMA IF EXISTS %I', nspname)"
-    " FROM pg_namespace WHERE nspname <> 'public'"
-    " UNION ALL SELECT 'layout of collation ' || name, 'DROP COLLATION IF EXISTS ' || name"
+    " WHERE relkind = 'c' UNION ALL SELECT 'layout of schema ' || nspname, format('DROP SCHEMA IF"
+    " EXISTS %I', nspname) FROM pg_namespace WHERE nspname <> 'public' UNION ALL SELECT 'layout of"
+    " collation ' || name, 'DROP COLLATION IF EXISTS ' || name"
     " FROM " COLLATIONS " UNION ALL SELECT 'layout of ' || kind || ' ' || name,"
     " format('DROP %s IF EXISTS %s', kind, name) FROM " TEXT_SEARCH_OBJECTS,
 };
@@ -171,10 +170,8 @@ static struct status *drop_changed(struct migration *m, const char *keys)
     do {
         TRY(sql_rows(&m->cluster, &drops,
                      "SELECT coalesce(" DROP_EXTENSION ", format('DROP %%s IF EXISTS %%s',"
-                     " CASE relkind WHEN 'c'"
-                     " THEN 'TYPE' ELSE 'TABLE' END, name)) || ' CASCADE'"
-                     " FROM (%s) w"
-                     " JOIN json_each_text(%s) USING (key) WHERE width <> value",
+                     " CASE relkind WHEN 'c' THEN 'TYPE' ELSE 'TABLE' END, name)) || ' CASCADE'"
+                     " FROM (%s) w JOIN json_each_text(%s) USING (key) WHERE width <> value",
                      widths, sql_literal(m->a, widths_before)));
         TRY(run_all(&m->cluster, &drops));
     } while (drops.count > 0);

@@ -254,8 +254,7 @@ struct status *migrate_reopen(struct migration *m)
         TRY(sql_rows(&m->source, &r,
                      "SELECT migration, mark = 'reopening' OR migration IN (SELECT subname"
                      " FROM pg_subscription WHERE " IS_SUBSCRIPTION_HERE "), mark = 'reopened'"
-                     " FROM sherd_migrate.mark_in"
-                     " WHERE migration ~ '^sherd_migrate_[0-9a-f]+$'"));
+                     " FROM sherd_migrate.mark_in WHERE migration ~ '^sherd_migrate_[0-9a-f]+$'"));
     }
     TRY(fence_exists(m, &is_fenced));
     bool is_closed = r.count > 0 && (is_fenced || rows_true(&r, 0, 1));

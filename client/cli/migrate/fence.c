@@ -116,8 +116,7 @@ struct status *fence_warn(struct migration *m)
     }
     if (!m->sets_read_only) {
         say("The role cannot make the source say that it is read-only. Point the application at "
-            "the\n"
-            "cluster yourself.");
+            "the\ncluster yourself.");
     }
     return NULL;
 }

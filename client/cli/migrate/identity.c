@@ -68,8 +68,7 @@ static struct status *check_is_original(struct migration *m)
         status_new(INVALID, "the database %s is a copy of %s, which has the migration",
                    sql_name(m->a, m->database), sql_name(m->a, original)),
         "Name that one with --to. If the copy has replaced it, do not go back, because the source "
-        "has "
-        "the rows of that one: end the migration there. In the copy, you can run DROP SCHEMA "
+        "has the rows of that one: end the migration there. In the copy, you can run DROP SCHEMA "
         "sherd_migrate CASCADE.");
 }
 

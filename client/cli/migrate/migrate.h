@@ -113,10 +113,9 @@ struct migration {
     " JOIN pg_namespace n ON n.oid = dictnamespace WHERE " IS_USER_SCHEMA ") t"
 /* The source's event triggers that fire for this session's statements or at a login, as e. */
 #define EVENT_TRIGGERS                                                                             \
-    "(SELECT quote_ident(evtname) AS name, * FROM pg_event_trigger WHERE evtenabled::text IN "     \
-    "('A',"                                                                                        \
-    " CASE WHEN evtevent <> 'login' AND current_setting('session_replication_role') = 'replica'"   \
-    " THEN 'R' ELSE 'O' END) AND evtevent <> 'table_rewrite') e"
+    "(SELECT quote_ident(evtname) AS name, * FROM pg_event_trigger WHERE evtenabled::text IN"      \
+    " ('A', CASE WHEN evtevent <> 'login' AND current_setting('session_replication_role') ="       \
+    " 'replica' THEN 'R' ELSE 'O' END) AND evtevent <> 'table_rewrite') e"
 /* For pg_database: whether it is the session's database, and the role has its owner's rights. */
 #define IS_OWN_DATABASE "datname = current_database() AND pg_has_role(datdba, 'USAGE')"
 /* Whether a stream carries the rows of r. */

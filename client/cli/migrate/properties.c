@@ -43,30 +43,26 @@
     " UNION ALL SELECT 'type ' || t.oid::regtype::text, typowner,"                                 \
     " coalesce(typacl, acldefault('T', typowner)) FROM pg_type t"                                  \
     " WHERE typnamespace IN " USER_SCHEMAS " AND (typacl IS NOT NULL OR oid NOT IN " MEMBERS ")"   \
-    " AND (typtype IN ('d', 'e', 'r') OR typrelid IN (SELECT oid FROM pg_class"                    \
-    " WHERE relkind = 'c'))"                                                                       \
-    " UNION ALL SELECT 'language ' || lanname, lanowner, lanacl FROM pg_language"                  \
-    " WHERE lanacl IS NOT NULL"                                                                    \
-    " UNION ALL SELECT concat('new objects (', defaclobjtype, ') of ',"                            \
+    " AND (typtype IN ('d', 'e', 'r') OR typrelid IN (SELECT oid FROM pg_class WHERE relkind ="    \
+    " 'c')) UNION ALL SELECT 'language ' || lanname, lanowner, lanacl FROM pg_language WHERE"      \
+    " lanacl IS NOT NULL UNION ALL SELECT concat('new objects (', defaclobjtype, ') of ',"         \
     " pg_get_userbyid(defaclrole), ' in ' || nullif(defaclnamespace, 0)::regnamespace::text),"     \
     " defaclrole, defaclacl FROM pg_default_acl) o"
 
 #define ROLES                                                                                      \
     "SELECT 'role ' || rolname, concat_ws(' ', CASE WHEN rolcanlogin THEN 'LOGIN' ELSE 'NOLOGIN'"  \
-    " END, CASE WHEN rolsuper THEN 'SUPERUSER' END, CASE WHEN NOT rolinherit THEN 'NOINHERIT' "    \
-    "END,"                                                                                         \
-    " CASE WHEN rolcreaterole THEN 'CREATEROLE' END, CASE WHEN rolcreatedb THEN 'CREATEDB' END,"   \
-    " CASE WHEN rolreplication THEN 'REPLICATION' END, CASE WHEN rolbypassrls THEN 'BYPASSRLS'"    \
-    " END, 'CONNECTION LIMIT ' || nullif(rolconnlimit, -1)::text, 'VALID UNTIL ' || "              \
-    "rolvaliduntil::text)"                                                                         \
+    " END, CASE WHEN rolsuper THEN 'SUPERUSER' END, CASE WHEN NOT rolinherit THEN 'NOINHERIT'"     \
+    " END, CASE WHEN rolcreaterole THEN 'CREATEROLE' END, CASE WHEN rolcreatedb THEN 'CREATEDB'"   \
+    " END, CASE WHEN rolreplication THEN 'REPLICATION' END, CASE WHEN rolbypassrls THEN"           \
+    " 'BYPASSRLS' END, 'CONNECTION LIMIT ' || nullif(rolconnlimit, -1)::text, 'VALID UNTIL ' ||"   \
+    " rolvaliduntil::text)"                                                                        \
     " FROM pg_roles WHERE " IS_USER_ROLE(                                                          \
         "oid") " UNION ALL SELECT format('membership of %s in %s', member::regrole, "              \
-               "roleid::regrole),"                                                                 \
-               " concat_ws(' ', 'granted', CASE WHEN bool_or(admin_option) THEN 'ADMIN' END,"      \
-               " CASE WHEN NOT bool_or(coalesce((j ->> 'inherit_option')::bool, rolinherit))"      \
-               " THEN 'NOINHERIT' END, CASE WHEN NOT bool_or((j ->> 'set_option')::bool) THEN "    \
-               "'NOSET' END)"                                                                      \
-               " FROM pg_auth_members m JOIN pg_roles r ON r.oid = member, to_jsonb(m) j"          \
+               "roleid::regrole), concat_ws(' ', 'granted', CASE WHEN bool_or(admin_option) THEN"  \
+               " 'ADMIN' END, CASE WHEN NOT bool_or(coalesce((j ->> 'inherit_option')::bool,"      \
+               " rolinherit)) THEN 'NOINHERIT' END, CASE WHEN NOT bool_or((j ->>"                  \
+               " 'set_option')::bool) THEN 'NOSET' END) FROM pg_auth_members m JOIN pg_roles r ON" \
+               " r.oid = member, to_jsonb(m) j"                                                    \
                " WHERE " IS_USER_ROLE(                                                             \
                    "member") " AND roleid::regrole::text <> 'pg_create_subscription'"              \
                              " GROUP BY member, roleid"
@@ -256,20 +252,15 @@ static const char differences_query[] =
     " AND " CHANGES_RIGHTS " AND (is_known OR key = 'privileges on the database')"
     " AND (key !~ '^password ' OR s.value !~ '^md5' OR s0.value <> 'none'"
     " OR " KNOWS_MD5 " IN (SELECT key FROM s0))"
-    " FROM s FULL JOIN c USING (key) LEFT JOIN s0 USING (key) LEFT JOIN c0 USING (key),"
-    " (SELECT EXISTS (TABLE s0) AS is_known) k WHERE CASE"
-    " WHEN key ~ '^password ' THEN s.value <> c.value AND (s.value = s0.value) <> (c.value = "
-    "c0.value)"
-    " AND NOT (c0.value = 'none' AND s.value = s0.value)"
-    " WHEN key ~ '^configuration ' THEN s.value <> s0.value"
-    " WHEN key ~ '^triggers of ' THEN s.value IS DISTINCT FROM c.value"
-    " WHEN key ~ '^publication ' AND s.value IS NULL THEN false"
-    " WHEN key ~ '^role ' AND s.value IS NULL AND s0.value IS NULL THEN false"
-    " WHEN NOT is_known AND key !~ '^(privileges on the database|role (?!sherd$)|membership )' "
-    "THEN false"
-    " ELSE s.value IS DISTINCT FROM c.value"
-    " AND (s.value IS DISTINCT FROM s0.value OR c.value IS DISTINCT FROM c0.value) END"
-    " ORDER BY 2 DESC, 1";
+    " FROM s FULL JOIN c USING (key) LEFT JOIN s0 USING (key) LEFT JOIN c0 USING (key), (SELECT"
+    " EXISTS (TABLE s0) AS is_known) k WHERE CASE WHEN key ~ '^password ' THEN s.value <> c.value"
+    " AND (s.value = s0.value) <> (c.value = c0.value) AND NOT (c0.value = 'none' AND s.value ="
+    " s0.value) WHEN key ~ '^configuration ' THEN s.value <> s0.value WHEN key ~ '^triggers of '"
+    " THEN s.value IS DISTINCT FROM c.value WHEN key ~ '^publication ' AND s.value IS NULL THEN"
+    " false WHEN key ~ '^role ' AND s.value IS NULL AND s0.value IS NULL THEN false WHEN NOT"
+    " is_known AND key !~ '^(privileges on the database|role (?!sherd$)|membership )' THEN false"
+    " ELSE s.value IS DISTINCT FROM c.value AND (s.value IS DISTINCT FROM s0.value OR c.value IS"
+    " DISTINCT FROM c0.value) END ORDER BY 2 DESC, 1";
 
 /* The stored descriptions, brought up to date with the rights that were changed on both servers. There is no
  * row if there are none. Otherwise the next change of such a right would be judged against the start. */

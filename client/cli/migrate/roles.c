@@ -42,15 +42,13 @@ static const char memberships_query[] =
 
 /* `abort` has made the database read-only, if it is that of an earlier migration. */
 static const char database_query[] =
-    "SELECT 'the owner and privileges of the database',"
-    " format('ALTER DATABASE %1$I RESET default_transaction_read_only;"
-    " ALTER DATABASE %1$I OWNER TO %2$s;', target, datdba::regrole)"
+    "SELECT 'the owner and privileges of the database', format('ALTER DATABASE %1$I RESET"
+    " default_transaction_read_only; ALTER DATABASE %1$I OWNER TO %2$s;', target, datdba::regrole)"
     " || CASE WHEN datacl IS NULL THEN '' ELSE format('REVOKE ALL ON DATABASE %I FROM PUBLIC;%s',"
-    " target, (SELECT string_agg(format('GRANT %s ON DATABASE %I TO %s %s;', privilege_type, "
-    "target,"
-    " CASE grantee WHEN 0 THEN 'PUBLIC' ELSE grantee::regrole::text END,"
-    " CASE WHEN is_grantable THEN 'WITH GRANT OPTION' END), '') FROM aclexplode(datacl))) END"
-    " FROM pg_database, given WHERE datname = current_database()";
+    " target, (SELECT string_agg(format('GRANT %s ON DATABASE %I TO %s %s;', privilege_type,"
+    " target, CASE grantee WHEN 0 THEN 'PUBLIC' ELSE grantee::regrole::text END, CASE WHEN"
+    " is_grantable THEN 'WITH GRANT OPTION' END), '') FROM aclexplode(datacl))) END FROM"
+    " pg_database, given WHERE datname = current_database()";
 
 static const char details_query[] =
     "SELECT 'the connection limit of the database',"
@@ -82,18 +80,16 @@ static const char configuration_query[] =
  * connection. reset_val is the application's value unless our role or those options override it. Then only the
  * configuration shows it. Without that it is a guess; initdb gives the log the same time zone. */
 #define SERVER_SETTINGS                                                                            \
-    ", stored AS (SELECT setrole, setdatabase, split_part(c, '=', 1) AS name,"                     \
-    " substr(c, strpos(c, '=') + 1) AS value FROM pg_db_role_setting, unnest(setconfig) c"         \
-    " WHERE setdatabase = 0"                                                                       \
-    " OR setdatabase = (SELECT oid FROM pg_database WHERE datname = current_database())),"         \
-    " configured AS (SELECT DISTINCT ON (1) lower(name) AS key, setting AS written"                \
-    " FROM (%s) c (seqno, name, setting) ORDER BY 1, seqno DESC),"                                 \
-    " server AS (SELECT s.*, is_hidden, CASE WHEN is_hidden THEN coalesce(written, CASE name"      \
-    " WHEN 'TimeZone' THEN current_setting('log_timezone') ELSE boot_val END) ELSE reset_val END"  \
-    " AS value FROM pg_settings s LEFT JOIN configured ON key = lower(name), LATERAL (SELECT"      \
-    " s.name IN (SELECT name FROM stored JOIN pg_roles ON oid = setrole"                           \
-    " WHERE rolname = session_user)"                                                               \
-    " OR translate(%s, '-', '_') ~* concat('(^|\\s|_c|__)', s.name, '=') AS is_hidden) h)"
+    ", stored AS (SELECT setrole, setdatabase, split_part(c, '=', 1) AS name, substr(c, strpos(c," \
+    " '=') + 1) AS value FROM pg_db_role_setting, unnest(setconfig) c WHERE setdatabase = 0 OR"    \
+    " setdatabase = (SELECT oid FROM pg_database WHERE datname = current_database())), configured" \
+    " AS (SELECT DISTINCT ON (1) lower(name) AS key, setting AS written FROM (%s) c (seqno, name," \
+    " setting) ORDER BY 1, seqno DESC), server AS (SELECT s.*, is_hidden, CASE WHEN is_hidden"     \
+    " THEN coalesce(written, CASE name WHEN 'TimeZone' THEN current_setting('log_timezone') ELSE"  \
+    " boot_val END) ELSE reset_val END AS value FROM pg_settings s LEFT JOIN configured ON key ="  \
+    " lower(name), LATERAL (SELECT s.name IN (SELECT name FROM stored JOIN pg_roles ON oid ="      \
+    " setrole WHERE rolname = session_user) OR translate(%s, '-', '_') ~* concat('(^|\\s|_c|__)'," \
+    " s.name, '=') AS is_hidden) h)"
 #define IS_ALWAYS_CARRIED "name IN ('default_transaction_isolation', 'TimeZone')"
 #define IS_CARRIED_SETTING "(" IS_ALWAYS_CARRIED " OR name IN (" CARRIED_SETTINGS "))"
 #define SET_FOR_DATABASE "(SELECT lower(name) FROM stored WHERE setrole = 0)"
@@ -110,9 +106,8 @@ static const char missed_query[] =
     " UNION ALL SELECT format('%s, which this role or URL overrides; it is taken to be %s',"
     " name, value) FROM server WHERE is_hidden AND NOT EXISTS (TABLE configured)"
     " AND (name = 'DateStyle' OR " IS_CARRIED_SETTING " AND lower(name) NOT IN " SET_FOR_DATABASE
-    ")"
-    " UNION ALL SELECT 'any custom ones, such as pg_trgm.similarity_threshold,"
-    " which this role cannot list' WHERE NOT EXISTS (TABLE configured) ORDER BY 1";
+    ") UNION ALL SELECT 'any custom ones, such as pg_trgm.similarity_threshold, which this role"
+    " cannot list' WHERE NOT EXISTS (TABLE configured) ORDER BY 1";
 
 /* A stored DateStyle may have only a style or only an order. The other half is then the server's. */
 #define DATE_STYLE_HALF(words)                                                                     \

@@ -13,13 +13,12 @@
 
 /* The expressions that PostgreSQL evaluates when it stores a row of the table `relid`. */
 #define EXPRESSIONS                                                                                \
-    "(SELECT conrelid AS relid, tableoid AS classid, oid AS objid,"                                \
-    " pg_get_expr(conbin, conrelid) AS sql FROM pg_constraint WHERE contype = 'c' AND conrelid > " \
-    "0"                                                                                            \
-    " UNION ALL SELECT indrelid, 'pg_class'::regclass, indexrelid, concat_ws(', ',"                \
-    " pg_get_expr(indexprs, indrelid), pg_get_expr(indpred, indrelid)) FROM pg_index"              \
-    " UNION ALL SELECT adrelid, d.tableoid, d.oid, pg_get_expr(adbin, adrelid) FROM pg_attrdef d"  \
-    " JOIN pg_attribute ON attrelid = adrelid AND attnum = adnum AND attgenerated <> '') e"
+    "(SELECT conrelid AS relid, tableoid AS classid, oid AS objid, pg_get_expr(conbin, conrelid)"  \
+    " AS sql FROM pg_constraint WHERE contype = 'c' AND conrelid > 0 UNION ALL SELECT indrelid,"   \
+    " 'pg_class'::regclass, indexrelid, concat_ws(', ', pg_get_expr(indexprs, indrelid),"          \
+    " pg_get_expr(indpred, indrelid)) FROM pg_index UNION ALL SELECT adrelid, d.tableoid, d.oid,"  \
+    " pg_get_expr(adbin, adrelid) FROM pg_attrdef d JOIN pg_attribute ON attrelid = adrelid AND"   \
+    " attnum = adnum AND attgenerated <> '') e"
 /* Whether the table r has a column of a type that is not built in. */
 #define HAS_OWN_TYPE "r.oid IN (SELECT attrelid FROM pg_attribute WHERE atttypid >= 16384)"
 
@@ -31,11 +30,10 @@
     " JOIN pg_attribute ON attrelid = typrelid), with_enum (type) AS (SELECT oid FROM pg_type"     \
     " WHERE typtype = 'e' UNION SELECT whole FROM parts JOIN with_enum ON part = type)"            \
     " SELECT DISTINCT " columns " FROM " RELATIONS " JOIN pg_inherits ON inhrelid = r.oid"         \
-    " JOIN pg_partitioned_table ON partrelid = inhparent JOIN pg_attribute ON attrelid = "         \
-    "inhparent"                                                                                    \
-    " WHERE partstrat = 'h' AND pg_get_expr(relpartbound, r.oid) !~ 'modulus 1,'"                  \
-    " AND (attnum = ANY (partattrs) AND atttypid IN (TABLE with_enum) OR EXISTS (SELECT"           \
-    " FROM pg_opclass o WHERE o.oid = ANY (partclass) AND opcintype = 'anyenum'::regtype))"
+    " JOIN pg_partitioned_table ON partrelid = inhparent JOIN pg_attribute ON attrelid ="          \
+    " inhparent WHERE partstrat = 'h' AND pg_get_expr(relpartbound, r.oid) !~ 'modulus 1,' AND"    \
+    " (attnum = ANY (partattrs) AND atttypid IN (TABLE with_enum) OR EXISTS (SELECT FROM"          \
+    " pg_opclass o WHERE o.oid = ANY (partclass) AND opcintype = 'anyenum'::regtype))"
 
 /* The columns of a probe after its name and statement are those of `struct owner`: the tables, the outer
  * query and the settings. A probe that runs stored expressions has them in the outer query. */
@@ -60,13 +58,11 @@
 
 /* The source's subscription converts names and first copies from this encoding, although they come in its own. */
 #define WHERE_CLIENT_ENCODING_DIFFERS                                                              \
-    "SELECT c FROM (SELECT c FROM pg_db_role_setting, unnest(setconfig) c WHERE c ~ "              \
-    "'^client_encoding='"                                                                          \
-    " AND setrole IN (0, quote_ident(current_user)::regrole) AND setdatabase IN (0, (SELECT oid "  \
-    "FROM pg_database"                                                                             \
-    " WHERE datname = current_database())) ORDER BY setrole DESC, setdatabase DESC LIMIT 1) s"     \
-    " WHERE pg_char_to_encoding(substr(c, 17)) NOT IN (0, "                                        \
-    "pg_char_to_encoding(getdatabaseencoding()))"
+    "SELECT c FROM (SELECT c FROM pg_db_role_setting, unnest(setconfig) c WHERE c ~"               \
+    " '^client_encoding=' AND setrole IN (0, quote_ident(current_user)::regrole) AND setdatabase"  \
+    " IN (0, (SELECT oid FROM pg_database WHERE datname = current_database())) ORDER BY setrole"   \
+    " DESC, setdatabase DESC LIMIT 1) s WHERE pg_char_to_encoding(substr(c, 17)) NOT IN (0,"       \
+    " pg_char_to_encoding(getdatabaseencoding()))"
 #define CLIENT_ENCODING_REMEDY                                                                     \
     "Let the role that cuts over have the database's own encoding, with ALTER ROLE ... SET "       \
     "client_encoding on the source."
@@ -89,8 +85,7 @@ static const struct rule rules_before_start[] = {
     {SEVERITY_BLOCKS, "SELECT NULL FROM pg_namespace WHERE nspname = 'sherd_migrate'",
      "The source has the schema sherd_migrate of another migration.",
      "Abort that migration. If it is finished or its cluster is lost, run sherd migrate reopen, "
-     "and "
-     "then DROP SCHEMA sherd_migrate CASCADE on the source."},
+     "and then DROP SCHEMA sherd_migrate CASCADE on the source."},
 };
 
 static const struct rule rules[] = {
@@ -175,8 +170,7 @@ static const struct rule rules[] = {
      " AND pg_has_role(oid, 'USAGE'))",
      "The role may not create a subscription on the source.",
      "Grant it pg_create_subscription. Before PostgreSQL 16, run the cutover as a superuser. Or "
-     "cut "
-     "over with --one-way."},
+     "cut over with --one-way."},
     {SEVERITY_WAY_BACK, WHERE_SETTING("array_nulls", " = 'off'"),
      "The role has array_nulls off, so the source would store the text NULL for a null in an "
      "array.",
@@ -228,8 +222,7 @@ static const struct rule rules[] = {
     {SEVERITY_NOTE,
      "SELECT name FROM " RELATIONS " WHERE " IS_STREAMED " AND relreplident = 'f' AND " HAS_NO_KEY,
      "These tables have no primary key, so each replicated update or delete scans the table. On "
-     "the "
-     "way back, PostgreSQL may change another row with equal values, such as 1.0 for 1.00.",
+     "the way back, PostgreSQL may change another row with equal values, such as 1.0 for 1.00.",
      "Add primary keys, unless the tables are small or only get inserts."},
     {SEVERITY_NOTE, ENUM_HASH_PARTITIONS("inhparent::regclass::text"),
      "These tables are partitioned by the hash of an enum, which differs between the servers. A "
@@ -239,8 +232,8 @@ static const struct rule rules[] = {
      "SELECT DISTINCT name FROM " RELATIONS " JOIN pg_trigger ON tgrelid = r.oid"
      " WHERE tgisinternal AND tgenabled <> 'O'",
      "The triggers of foreign keys are switched off or changed on these tables. That is not "
-     "carried, "
-     "so the cluster will check the keys and run their actions, such as ON DELETE CASCADE.",
+     "carried, so the cluster will check the keys and run their actions, such as ON DELETE "
+     "CASCADE.",
      "Enable them on the source, or repeat the ALTER TABLE in the cluster before the cutover."},
     /* The stream names only the partitions, and PostgreSQL wants their parent truncated too. */
     {SEVERITY_NOTE,
@@ -269,8 +262,7 @@ static const struct rule rules[] = {
      "Test the queries whose order matters."},
     {SEVERITY_NOTE, WHERE_SETTING("server_encoding", " <> 'UTF8'"),
      "The source's encoding is not UTF8, and its text will be converted. After the cutover, the "
-     "way "
-     "back stops for good at the first character that this encoding lacks.",
+     "way back stops for good at the first character that this encoding lacks.",
      "Let clients set client_encoding to the source's encoding until the migration is finished."},
     {SEVERITY_NOTE,
      "SELECT concat(j ->> 'datlocale', ' ', j ->> 'daticurules') FROM pg_database d, to_jsonb(d) j"
@@ -302,8 +294,7 @@ static const struct rule rules[] = {
      " WHERE setrole <> 0 AND c ~* '^default_transaction_read_only=(of|f|n|0)'"
      " AND setdatabase IN (0, (SELECT oid FROM pg_database WHERE datname = current_database()))",
      "These roles switch default_transaction_read_only off, so the source will still tell them "
-     "that "
-     "it is writable after the cutover.",
+     "that it is writable after the cutover.",
      "Reset that setting on the source, or point their clients at the cluster yourself."},
     {SEVERITY_NOTE,
      "SELECT CASE setrole WHEN 0 THEN 'all roles' ELSE 'role ' || setrole::regrole::text END"
@@ -338,11 +329,10 @@ static const struct rule rules[] = {
      "Let the role of a backup job read that schema, for example through pg_read_all_data."},
     {SEVERITY_NOTE,
      "SELECT DISTINCT p.oid::regprocedure::text FROM pg_proc p JOIN pg_roles o ON o.oid = proowner"
-     " JOIN pg_depend ON refclassid = p.tableoid AND refobjid = p.oid"
-     " WHERE NOT rolsuper AND rolname <> current_user AND (classid::regclass::text IN"
-     " ('pg_constraint', 'pg_class', 'pg_attrdef', 'pg_operator') OR classid = "
-     "'pg_trigger'::regclass"
-     " AND objid IN (SELECT oid FROM pg_trigger WHERE tgenabled IN ('A', 'R')))",
+     " JOIN pg_depend ON refclassid = p.tableoid AND refobjid = p.oid WHERE NOT rolsuper AND"
+     " rolname <> current_user AND (classid::regclass::text IN ('pg_constraint', 'pg_class',"
+     " 'pg_attrdef', 'pg_operator') OR classid = 'pg_trigger'::regclass AND objid IN (SELECT oid"
+     " FROM pg_trigger WHERE tgenabled IN ('A', 'R')))",
      "Tables may call these functions of other roles. On the way back, the source runs them as the "
      "table's owner if it can, and otherwise as the role that has cut over. The cutover then "
      "warns.",
@@ -430,17 +420,15 @@ static const struct probe {
      {SEVERITY_BLOCKS,
       "SELECT name, " OVER_ROWS ", format('SELECT FROM given %I WHERE %s LIMIT 1', relname,"
       " string_agg(test, ' OR '))" ON_DEFAULT_PATH " FROM (SELECT name, r.relname,"
-      " format('CASE WHEN %s THEN 32::bigint"
-      " %s > 64 << 10 END', coalesce(pg_get_expr(indpred, r.oid), 'true'), string_agg(format("
-      "'+ coalesce(' || CASE WHEN typcategory = 'A' AND typelem IN (SELECT oid FROM pg_type"
-      " WHERE typlen > 0) THEN '9 * cardinality(%s)' WHEN typname = 'bytea' THEN 'octet_length(%s)'"
-      " WHEN CASE indcollation[k] WHEN 100 THEN CASE"
-      " to_jsonb(d) ->> 'datlocprovider' WHEN 'i' THEN 'icu' ELSE datcollate END"
-      " ELSE coalesce(collname, 'C') END ~ '^(C|POSIX|ucs_basic|pg_.*)([.]|$)' OR amname = 'btree'"
-      " AND indclass[k] IN (SELECT oid FROM pg_opclass WHERE opcname ~ '_pattern_ops$')"
-      " THEN 'octet_length((%s)::text)' ELSE 'octet_length((%1$s)::text) + length((%1$s)::text)' "
-      "END"
-      " || ', 0)', pg_get_indexdef(indexrelid, k + 1, false)), ' ')) AS test"
+      " format('CASE WHEN %s THEN 32::bigint %s > 64 << 10 END', coalesce(pg_get_expr(indpred,"
+      " r.oid), 'true'), string_agg(format('+ coalesce(' || CASE WHEN typcategory = 'A' AND typelem"
+      " IN (SELECT oid FROM pg_type WHERE typlen > 0) THEN '9 * cardinality(%s)' WHEN typname ="
+      " 'bytea' THEN 'octet_length(%s)' WHEN CASE indcollation[k] WHEN 100 THEN CASE to_jsonb(d)"
+      " ->> 'datlocprovider' WHEN 'i' THEN 'icu' ELSE datcollate END ELSE coalesce(collname, 'C')"
+      " END ~ '^(C|POSIX|ucs_basic|pg_.*)([.]|$)' OR amname = 'btree' AND indclass[k] IN (SELECT"
+      " oid FROM pg_opclass WHERE opcname ~ '_pattern_ops$') THEN 'octet_length((%s)::text)' ELSE"
+      " 'octet_length((%1$s)::text) + length((%1$s)::text)' END || ', 0)',"
+      " pg_get_indexdef(indexrelid, k + 1, false)), ' ')) AS test"
       " FROM " RELATIONS " JOIN pg_index ON indrelid = r.oid"
       " JOIN pg_database d ON datname = current_database() JOIN pg_class x ON x.oid = indexrelid"
       " JOIN pg_am am ON am.oid = x.relam CROSS JOIN generate_series(0, indnkeyatts - 1) k"
@@ -483,8 +471,7 @@ static const struct probe {
      {SEVERITY_BLOCKS,
       "SELECT name, " OVER_ROWS ", format('SELECT FROM (TABLE given LIMIT 1) %I"
       " WHERE ROW(%s)::text IS NULL', relname, sql) FROM " RELATIONS " JOIN " EXPRESSIONS
-      " ON relid = r.oid"
-      " JOIN pg_depend USING (classid, objid) WHERE " IS_STREAMED
+      " ON relid = r.oid JOIN pg_depend USING (classid, objid) WHERE " IS_STREAMED
       " AND classid <> 'pg_class'::regclass AND refclassid = 'pg_proc'::regclass"
       " UNION " DOMAIN_PROBES,
       "A constraint or generated column of these tables fails with an empty search path, so the "

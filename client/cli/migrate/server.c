@@ -340,8 +340,7 @@ static struct status *result_error(const struct server *s, const PGresult *resul
         st = status_detail(st, "%s%s%s", detail != NULL ? detail : "", detail != NULL ? "\n" : "",
                            context);
         hint = "If that routine belongs to an event trigger, disable the trigger on the source, in "
-               "a session with "
-               "default_transaction_read_only off. Then run the command again.";
+               "a session with default_transaction_read_only off. Then run the command again.";
     }
     return hint != NULL ? status_hint(st, "%s", hint) : st;
 }

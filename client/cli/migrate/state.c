@@ -229,8 +229,7 @@ static struct status *read_state(struct migration *m, bool has_newer_columns)
                  " AND stage IS NOT NULL AND objects IS NOT NULL",
                  m->description,
                  has_newer_columns ? "verified_doubts, source_start, has_differences,"
-                                     " source_publication,"
-                                     " coalesce(settled_doubt, 0)"
+                                     " source_publication, coalesce(settled_doubt, 0)"
                                    : "0, NULL, false, 0, 0"));
     for (size_t i = 1; r.count == 1 && i < sizeof(stages) / sizeof(stages[0]); i++) {
         if (strcmp(stages[i].name, rows_text(&r, 0, 1)) == 0) {

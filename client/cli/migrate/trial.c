@@ -38,8 +38,7 @@ struct status *trial_enter(struct migration *m)
                 name, sql_literal(m->a, locale)));
     if (is_unknown) {
         say("sherd does not know %s, so the cluster will sort text by its bytes. To choose "
-            "another\n"
-            "locale, create the database there before the start.",
+            "another\nlocale, create the database there before the start.",
             locale);
     }
     server_set(&m->cluster, "dbname", name);

@@ -372,8 +372,7 @@ static struct status *settle_receipt(struct migration *m)
     }
     status_free(st);
     say("The cluster is too full to note that. If \"sherd status\" says that the source lacks "
-        "commits,\n"
-        "verify again when there is space.");
+        "commits,\nverify again when there is space.");
     return NULL;
 }
 

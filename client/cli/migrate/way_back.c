@@ -90,24 +90,20 @@ static struct status *find_filled(struct migration *m, const char *tables, const
 /* The statements that disable, and that enable again, the triggers and rules that a DELETE from the tables
  * could run with more rights than their owners have. Foreign keys cascade unless the session is a replica. */
 #define SWITCHES_OF_OTHERS_CODE                                                                    \
-    "WITH RECURSIVE mode (idle) AS (SELECT CASE current_setting('session_replication_role')"       \
-    " WHEN 'replica' THEN 'O' ELSE 'R' END),"                                                      \
-    " reached (id) AS (SELECT unnest(%s::regclass[])::oid UNION SELECT child FROM reached, mode,"  \
-    " (SELECT confrelid, conrelid FROM pg_constraint WHERE confdeltype IN ('c', 'n', 'd')"         \
-    " OR confupdtype IN ('c', 'n', 'd') UNION ALL SELECT inhparent, inhrelid FROM pg_inherits)"    \
-    " e (parent, child) WHERE parent = id AND idle = 'R')"                                         \
+    "WITH RECURSIVE mode (idle) AS (SELECT CASE current_setting('session_replication_role') WHEN"  \
+    " 'replica' THEN 'O' ELSE 'R' END), reached (id) AS (SELECT unnest(%s::regclass[])::oid UNION" \
+    " SELECT child FROM reached, mode, (SELECT confrelid, conrelid FROM pg_constraint WHERE"       \
+    " confdeltype IN ('c', 'n', 'd') OR confupdtype IN ('c', 'n', 'd') UNION ALL SELECT"           \
+    " inhparent, inhrelid FROM pg_inherits) e (parent, child) WHERE parent = id AND idle = 'R')"   \
     " SELECT concat(string_agg(format('ALTER TABLE ONLY %%s DISABLE %%s %%I;', id::regclass,"      \
     " kind, name), '')), concat(string_agg(format('ALTER TABLE ONLY %%s ENABLE %%s %%s %%I;',"     \
     " id::regclass, CASE state WHEN 'A' THEN 'ALWAYS' WHEN 'R' THEN 'REPLICA' END, kind, name),"   \
-    " ''))"                                                                                        \
-    " FROM mode, reached JOIN pg_class r ON r.oid = id"                                            \
-    " JOIN (SELECT tgrelid, 'TRIGGER', tgname, tgenabled::text FROM pg_trigger"                    \
-    " WHERE NOT tgisinternal AND (tgname <> 'sherd_migrate_fence' OR tgrelid <> ALL "              \
-    "(%s::regclass[])"                                                                             \
-    " AND tgfoid IS DISTINCT FROM to_regprocedure('sherd_migrate.refuse_write()'))"                \
-    " UNION ALL SELECT ev_class, 'RULE', rulename, ev_enabled::text FROM pg_rewrite)"              \
-    " c (id, kind, name, state) USING (id)"                                                        \
-    " WHERE state NOT IN ('D', idle) AND NOT pg_has_role(relowner, current_user, 'MEMBER')"
+    " '')) FROM mode, reached JOIN pg_class r ON r.oid = id JOIN (SELECT tgrelid, 'TRIGGER',"      \
+    " tgname, tgenabled::text FROM pg_trigger WHERE NOT tgisinternal AND (tgname <>"               \
+    " 'sherd_migrate_fence' OR tgrelid <> ALL (%s::regclass[]) AND tgfoid IS DISTINCT FROM"        \
+    " to_regprocedure('sherd_migrate.refuse_write()')) UNION ALL SELECT ev_class, 'RULE',"         \
+    " rulename, ev_enabled::text FROM pg_rewrite) c (id, kind, name, state) USING (id) WHERE"      \
+    " state NOT IN ('D', idle) AND NOT pg_has_role(relowner, current_user, 'MEMBER')"
 
 /* If the role may, it deletes as a replica, for which foreign keys and triggers do not count. An
  * interrupted command may have fenced the tables. The lock keeps their owners from adding code meanwhile.
@@ -355,8 +351,7 @@ struct status *way_back_check_rights(struct migration *m)
         " THEN 'USAGE ON SCHEMA ' || relnamespace::regnamespace"
         " WHEN NOT has_table_privilege(o.oid, r.oid, 'SELECT') THEN 'SELECT ON ' || name"
         " WHEN relkind = 'S' AND NOT has_table_privilege(o.oid, r.oid, 'UPDATE') THEN 'UPDATE ON ' "
-        "|| name"
-        " WHEN " IS_STREAMED " THEN (SELECT string_agg(p, ', ') || ' ON ' || name"
+        "|| name WHEN " IS_STREAMED " THEN (SELECT string_agg(p, ', ') || ' ON ' || name"
         " FROM " WRITE_PRIVILEGES " WHERE NOT has_table_privilege(o.oid, r.oid, p) AND " IS_GRANTED
         ")"
         " END AS lacking, " IS_STREAMED " AND relrowsecurity AND relforcerowsecurity"
