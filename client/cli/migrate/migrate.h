@@ -180,9 +180,8 @@ struct owner {
 /* sql_wait() gets the first two columns. A transaction that is open on the source must not be read-only.
  * After an error, the caller must roll back. */
 struct status *owner_send(struct owner *o, const char *sql) STATUS_MUST_CHECK;
-#define owner_text(o, out, ...)                                                                    \
-    sql_query((o)->server, (struct request){o, .text = out}, __VA_ARGS__)
-#define owner_any(o, out, ...) sql_query((o)->server, (struct request){o, .any = out}, __VA_ARGS__)
+#define owner_text(o, out, ...) sql_query((o)->server, o, NULL, out, NULL, __VA_ARGS__)
+#define owner_any(o, out, ...) sql_query((o)->server, o, NULL, NULL, out, __VA_ARGS__)
 /* Moves the rows to sherd_migrate.replaced_rows in one statement, as the tables may refer to each other. */
 struct status *owner_move_rows(struct server *source, const char *tables) STATUS_MUST_CHECK;
 /* Outside a transaction, creates what a later one needs to read the tables without a transaction ID. */

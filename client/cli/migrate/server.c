@@ -418,26 +418,26 @@ struct status *sql_wait(struct server *s, struct rows *out, void (*tick)(void *c
     return st;
 }
 
-struct status *sql_query(struct server *s, struct request q, const char *fmt, ...)
+struct status *sql_query(struct server *s, struct owner *o, struct rows *rows, const char **text,
+                         bool *any, const char *fmt, ...)
 {
     char *sql;
     SCOPED_ROWS(r);
     va_list args;
     va_start(args, fmt);
-    int length = vasprintf(&sql, fmt, args);
+    struct status *st = vasprintf(&sql, fmt, args) < 0 ? status_new(LIMIT, "out of memory") : NULL;
     va_end(args);
-    if (length < 0) {
-        return status_new(LIMIT, "out of memory");
+    if (st == NULL) {
+        st = o != NULL ? owner_send(o, sql) : sql_send(s, sql);
+        free(sql);
     }
-    struct status *st = q.owner != NULL ? owner_send(q.owner, sql) : sql_send(s, sql);
-    free(sql);
-    st = st != NULL ? st : sql_wait(s, q.rows != NULL ? q.rows : &r, NULL, NULL);
-    if (q.any != NULL) {
-        *q.any = r.count > 0;
+    st = st != NULL ? st : sql_wait(s, rows != NULL ? rows : &r, NULL, NULL);
+    if (any != NULL) {
+        *any = r.count > 0;
     }
-    if (q.text != NULL) {
-        const char *text = r.count > 0 ? rows_text(&r, 0, 0) : NULL;
-        *q.text = text != NULL ? arena_strdup(s->a, text) : NULL;
+    if (text != NULL) {
+        const char *first = r.count > 0 ? rows_text(&r, 0, 0) : NULL;
+        *text = first != NULL ? arena_strdup(s->a, first) : NULL;
     }
     return st;
 }

@@ -88,21 +88,18 @@ struct status *server_verifier(struct server *s, const char *password,
 
 /* ---- statements: several in one text are one transaction, and the last rows are the result ---- */
 
-/* Only for the macros here and those of `struct owner`. */
-struct request {
-    struct owner *owner;
-    struct rows *rows;
-    const char **text; /* the first value, in the server's arena; NULL if it is NULL or absent */
-    bool *any;         /* whether there is a row */
-};
-struct status *sql_query(struct server *s, struct request q, const char *fmt, ...) FORMAT(3);
+/* Only for the macros here and those of `struct owner`. `text` gets the first value, in the server's
+ * arena, or NULL if that is NULL or there is no row. `any` gets whether there is a row. */
+struct owner;
+struct status *sql_query(struct server *s, struct owner *o, struct rows *rows, const char **text,
+                         bool *any, const char *fmt, ...) FORMAT(6);
 
-#define sql_run(s, ...) PRIVILEGED(s, .rows = NULL, __VA_ARGS__)
-#define sql_rows(s, out, ...) PRIVILEGED(s, .rows = (out), __VA_ARGS__)
-#define sql_text(s, out, ...) PRIVILEGED(s, .text = (out), __VA_ARGS__)
-#define sql_any(s, out, ...) PRIVILEGED(s, .any = (out), __VA_ARGS__)
-#define PRIVILEGED(s, field, ...)                                                                  \
-    sql_query((NAMES_ITS_TABLES(__VA_ARGS__, 0), s), (struct request){field}, __VA_ARGS__)
+#define sql_run(s, ...) PRIVILEGED(s, NULL, NULL, NULL, __VA_ARGS__)
+#define sql_rows(s, out, ...) PRIVILEGED(s, out, NULL, NULL, __VA_ARGS__)
+#define sql_text(s, out, ...) PRIVILEGED(s, NULL, out, NULL, __VA_ARGS__)
+#define sql_any(s, out, ...) PRIVILEGED(s, NULL, NULL, out, __VA_ARGS__)
+#define PRIVILEGED(s, rows, text, any, ...)                                                        \
+    sql_query((NAMES_ITS_TABLES(__VA_ARGS__, 0), s), NULL, rows, text, any, __VA_ARGS__)
 
 /* Refuses to compile a format that reads or writes a table whose name is not in its text. */
 #ifdef __clang__ /* It cannot evaluate this. */

@@ -196,6 +196,8 @@ def migration(pg, cluster):
     is_whole(m.in_cluster(), 3)
     query(m.in_cluster(), OWN_SYSTEM.format(990003, 3))
     query(m.on_source(options="-c default_transaction_read_only=off"), OWN_SYSTEM.format(990004, 4))
+    query(m.on_source(options="-c default_transaction_read_only=off"), """CREATE ROLE mapper; GRANT USAGE ON SCHEMA gis TO mapper;
+        ALTER TABLE gis.spatial_ref_sys OWNER TO mapper, ADD CHECK (current_user = 'mapper') NOT VALID""")
     expect_text(m.run("back"), "SRID 990004 in spatial_ref_sys")
     same([(1003, 4)], query(m.on_source(), f"SELECT {X_IN.format(990003)}, count(*) FROM shops"))
 
