@@ -83,11 +83,11 @@ static inline bool ddl_is_super(const struct ddl *d)
     return authority_is_super(d->x->env.authority);
 }
 
-/* Until the scope ends, functions run as the table's owner, whom the statement's role need not trust. */
-static inline void ddl_switch_to_owner(const struct ddl *d, const Sherd__V1__TableDesc *t,
+/* Until the scope ends, functions run as an object's owner, whom the statement's role need not trust. */
+static inline void ddl_switch_to_owner(const struct ddl *d, const char *owner,
                                        struct role_scope *scope)
 {
-    ddl_hooks(d)->session.switch_role(d->x->env.session, role_of_owner(d->catalog, t->owner),
+    ddl_hooks(d)->session.switch_role(d->x->env.session, role_of_owner(d->catalog, owner),
                                       SWITCH_RESTRICTED, scope);
 }
 

@@ -3,6 +3,7 @@
  * the transactions that have used its tables, and a statement for a change that was first
  * (ddl/table_users.h).
  */
+#include "session/routine/sealed.h"
 #include "session_internal.h"
 
 #include "base/scoped.h"
@@ -99,5 +100,9 @@ struct status *session_statement_begin(struct fiber *f, struct session *s, const
     if (!slice_eq(buf_slice(&before), buf_slice(&after))) {
         return status_new(MOVED, "the role or the search path of the statement has been changed");
     }
-    return identity_may_run(f, s, p);
+    struct catalog *c = session_catalog(s); /* The functions of keys see the plan's own catalog. */
+    bool is_old = plan_is_valid(p, c) && !plan_is_reusable(p, c);
+    catalog_unref(c);
+    return is_old ? status_new(MOVED, "a table of the statement has been changed")
+                  : identity_may_run(f, s, p);
 }

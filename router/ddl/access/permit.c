@@ -437,6 +437,16 @@ static struct status *permit(struct ddl *d, const PgQuery__Node *n)
     }
 }
 
+static struct status *permit_statement(struct ddl *d, const PgQuery__Node *n)
+{
+    if (catalog_role_by_id(d->catalog, ddl_role(d)) == NULL) {
+        return status_sql(DENIED, "42501", "permission denied: the session has lost its role");
+    }
+    TRY(permit(d, n));
+    TRY(tree_each((ProtobufCMessage *)(uintptr_t)&n->base, see_part, d));
+    return permit_called_names(d, n);
+}
+
 /* ---- after a wait ---- */
 
 static struct status *need_vacuum(struct actor a, const Sherd__V1__TableDesc *t)
@@ -470,7 +480,7 @@ static struct status *permit_in(const struct permit *p, struct catalog *c)
     TRY(acl_need_on(ddl_actor(&trial), ACL_SCHEMA, p->creates_in, RIGHT_CREATE));
     TRY(need_vacuum(ddl_actor(&trial), catalog_table_by_id(c, p->vacuumed)));
     TRY(opened_check(&trial, p->opened));
-    return permit(&trial, p->node);
+    return permit_statement(&trial, p->node);
 }
 
 /* The first superuser can lose nothing. */
@@ -564,30 +574,30 @@ static bool has_committed(const struct ddl *d, const PgQuery__Node *n, int mark)
             ddl_forbids_block(d->parsed, d->index));
 }
 
-/* `sherd migrate` builds indexes and validates constraints as a superuser. The functions that these call
- * run as the table's owner, as they do in its subscription. */
-static struct status *run_with_owners_code(struct ddl *d, const PgQuery__Node *n)
+/* The owner of the table or domain whose rows the statement may compute with; or NULL. */
+static const char *owner_of_code(struct ddl *d, const PgQuery__Node *n)
 {
+    if (n->node_case == N(ALTER_DOMAIN_STMT)) {
+        const PgQuery__AlterDomainStmt *s = n->alter_domain_stmt;
+        const Sherd__V1__TypeDesc *t = type_named(d, type_ref_of(s->type_name, s->n_type_name));
+        return t != NULL ? t->owner : NULL;
+    }
     const PgQuery__RangeVar *rv = n->node_case == N(INDEX_STMT) ? n->index_stmt->relation : NULL;
     rv = n->node_case == N(ALTER_TABLE_STMT) ? n->alter_table_stmt->relation : rv;
-    const Sherd__V1__TableDesc *t = rv != NULL && ddl_is_super(d) && d->x->env.is_replica
-                                        ? peek_table(d, rv->schemaname, rv->relname)
-                                        : NULL;
-    SCOPED_ROLE(owner);
-    if (t != NULL && database_is_fenced(d->router, t->database_id)) {
-        ddl_switch_to_owner(d, t, &owner);
-    }
-    return ddl_run(d, n);
+    const Sherd__V1__TableDesc *t = rv != NULL ? peek_table(d, rv->schemaname, rv->relname) : NULL;
+    return t != NULL ? t->owner : NULL;
 }
 
-static struct status *permit_first(struct ddl *d, const PgQuery__Node *n)
+/* `sherd migrate` builds indexes and validates constraints as a superuser. The functions that these call
+ * run as the object's owner, as they do in its subscription. */
+static struct status *run_with_owners_code(struct ddl *d, const PgQuery__Node *n)
 {
-    if (catalog_role_by_id(d->catalog, ddl_role(d)) == NULL) {
-        return status_sql(DENIED, "42501", "permission denied: the session has lost its role");
+    const char *owner = ddl_is_super(d) && d->x->env.is_replica ? owner_of_code(d, n) : NULL;
+    SCOPED_ROLE(scope);
+    if (owner != NULL && database_is_fenced(d->router, d->x->env.database_id)) {
+        ddl_switch_to_owner(d, owner, &scope);
     }
-    TRY(permit(d, n));
-    TRY(tree_each((ProtobufCMessage *)(uintptr_t)&n->base, see_part, d));
-    return permit_called_names(d, n);
+    return ddl_run(d, n);
 }
 
 struct status *ddl_run_permitted(struct ddl *d, const PgQuery__Node *n)
@@ -600,7 +610,7 @@ struct status *ddl_run_permitted(struct ddl *d, const PgQuery__Node *n)
         .statement = d, .node = n, .at_start = committed, .by = d->x->env.authority};
     struct permit *outer = d->permit;
     d->permit = &own;
-    struct status *st = ddl_is_super(d) ? NULL : permit_first(d, n);
+    struct status *st = ddl_is_super(d) ? NULL : permit_statement(d, n);
     st = st != NULL ? st : run_with_owners_code(d, n);
     own.must_open = false; /* It has changed nothing without a check. */
     st = st != NULL || has_committed(d, n, mark) ? st : permit_again(d);

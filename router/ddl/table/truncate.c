@@ -170,7 +170,7 @@ static struct status *fire_of_table(struct ddl *d, const Sherd__V1__TableDesc *t
     uint32_t owner = role_of_owner(d->catalog, t->owner);
     SCOPED_ROLE(as_owner);
     if (env_is_servers_statement(&d->x->env) && owner != ddl_hooks(d)->session.login(s)) {
-        ddl_switch_to_owner(d, t, &as_owner);
+        ddl_switch_to_owner(d, t->owner, &as_owner);
     }
     return exec_truncate_triggers(d->f, d->x, t, is_before);
 }

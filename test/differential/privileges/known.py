@@ -8,8 +8,8 @@ DEFINES_KEY = r"definition|.*(INDEX|EXCLUDE|PARTITION BY RANGE \(\().*"
 IN_BODY = ".*_to_.*|after_definer"
 WRITE = "!?(INSERT|COPY|UPDATE|DELETE|MERGE) .*"
 
-# These follow from the rules in docs/reference/sql (functions.md, indexes.md and roles.md). Programs may rely on what they allow.
-DELIBERATE = [
+# Programs may rely on what these allow, and docs/reference/sql (functions.md, indexes.md and roles.md) lists it. The others are errors.
+KNOWN = [
     ("allows", "The function of a key has the privileges of the table's owner, which a writer may lack",
      dict(place=KEYS, way=IN_BODY, loser="other", statement=WRITE)),
     ("refuses", "The function of a key has the privileges of the table's owner, who may lack the writer's",
@@ -33,17 +33,12 @@ DELIBERATE = [
     ("refuses result", "The caller of an aggregate needs EXECUTE on its transition function", dict(way="transition")),
     ("refuses", "A write through a view with a condition needs SELECT",
      dict(place="view_condition|(invoker|barrier|nested)_view", way="table_select", statement="(INSERT|UPDATE|DELETE) .*")),
-]
-# The manual does not list these. Delete a row when its cause is fixed, or move it up when the manual explains it.
-OPEN = [
     ("allows", "A cached statement keeps a literal whose domain check calls a revoked function",
      dict(place="domain_check", when="cached|prepared", statement="SELECT '.*")),
     ("allows", "A constant of a schema change is computed before the wait for the lock, and not checked after it",
      dict(when="waiting", statement=r"ALTER TABLE . ADD c (d.*|int DEFAULT <1>)|.*ATTACH PARTITION t FOR VALUES FROM \(<.*")),
-    ("allows", "A schema change does not check USAGE on a function's schema again after a wait for a lock",
-     dict(way="schema", when="waiting", statement="(ALTER|CREATE) .*")),
-    ("allows", "The calls in the body of a key's function are not checked again after a wait for a lock",
-     dict(place=KEYS, way=IN_BODY, when="waiting", statement=f"{WRITE}|REFRESH .*")),
+    ("allows", "REFRESH prepares the functions of its view's keys before it waits for the tables that it reads",
+     dict(place=KEYS, way=IN_BODY, when="waiting", statement="REFRESH .*")),
     ("allows", "ALTER TABLE of a partitioned table needs no ownership of its partitions",
      dict(place="partition_check", way="ownership", statement="ALTER TABLE p .*")),
     ("role result", "CREATE MATERIALIZED VIEW is not a security-restricted operation",
@@ -74,8 +69,7 @@ OPEN = [
 
 def reason(kind, trial, statement):
     case = {**trial._asdict(), "statement": statement}
-    for prefix, rows in ("", DELIBERATE), ("Open: ", OPEN):
-        for kinds, why, patterns in rows:
-            if kind in kinds.split() and all(re.fullmatch(pattern, case[field]) for field, pattern in patterns.items()):
-                return prefix + why
+    for kinds, why, patterns in KNOWN:
+        if kind in kinds.split() and all(re.fullmatch(pattern, case[field]) for field, pattern in patterns.items()):
+            return why
     return None

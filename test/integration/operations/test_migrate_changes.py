@@ -900,6 +900,7 @@ def cluster_runs_no_code_of_owners(pg, cluster):
         CREATE VIEW v AS SELECT own('view', 1), '{1}'::e[]; CREATE MATERIALIZED VIEW w AS SELECT own('materialized view', a) FROM t""")
     said = m.run("start")
     query(m.on_source(), """SET ROLE app; ALTER TABLE t ADD e d DEFAULT 1; ALTER TABLE t ADD CHECK (own('later check', a) > 0);
+        ALTER DOMAIN d ADD CHECK (own('later domain check', VALUE) > 0);
         CREATE TABLE t3 PARTITION OF t FOR VALUES IN (3); INSERT INTO t VALUES (3)""")
     said += "".join(m.run(verb) for verb in ("start", "verify", "cutover", "finish"))
     expect("ran as" not in said, said)
