@@ -28,8 +28,11 @@
 #define START_WAIT_MS 8000
 #define START_STEP_MS 20
 
-static struct status *starting(void)
+static struct status *starting(const struct node *n)
 {
+    if (n->unconfirmed != NULL) {
+        return status_copy(n->unconfirmed);
+    }
     return status_hint(
         status_new(UNAVAILABLE, "the node is starting or waits for the metadata group"),
         "A majority of the metadata nodes must be up.");
@@ -64,7 +67,7 @@ static struct status *cluster_status(struct fiber *f, struct rpc_context *ctx, c
     const Sherd__V1__ClusterStatusRequest *q = request;
     struct node *n = handler_ctx;
     if (n->meta == NULL) {
-        return starting();
+        return starting(n);
     }
     Sherd__V1__MetaStatusReply *r;
     /* Stop waiting a little before the caller does, so that it hears the reason. */
@@ -90,7 +93,7 @@ static struct status *join(struct fiber *f, struct rpc_context *ctx, const void 
                            void **out_reply, void *handler_ctx)
 {
     struct node *n = handler_ctx;
-    return n->meta == NULL ? starting()
+    return n->meta == NULL ? starting(n)
                            : meta_call(f, n->meta, RPC_META_JOIN, request, ctx->arena, out_reply);
 }
 
@@ -136,7 +139,7 @@ static struct status *transfer_leader(struct fiber *f, struct rpc_context *ctx, 
     struct node *n = handler_ctx;
     const Sherd__V1__TransferLeaderRequest *q = request;
     if (n->meta == NULL) {
-        return starting();
+        return starting(n);
     }
     uint64_t leader;
     TRY(find_leader(f, n, q->shard_id, ctx->arena, &leader));
@@ -168,7 +171,7 @@ static struct status *finish_upgrade(struct fiber *f, struct rpc_context *ctx, c
 {
     struct node *n = handler_ctx;
     if (n->meta == NULL) {
-        return starting();
+        return starting(n);
     }
     TRY(assess_upgrade(f, n, request));
     struct status *st = meta_call(f, n->meta, RPC_META_UPGRADE, request, ctx->arena, out_reply);
@@ -183,7 +186,7 @@ static struct status *finish_upgrade(struct fiber *f, struct rpc_context *ctx, c
 
 static struct status *may_ask(const struct node *n, enum version_feature feature)
 {
-    return !n->is_up || n->meta == NULL ? starting() : version_need(meta_version(n->meta), feature);
+    return !n->is_up || n->meta == NULL ? starting(n) : version_need(meta_version(n->meta), feature);
 }
 
 static struct status *change_node(struct fiber *f, struct rpc_context *ctx, const void *request,
@@ -199,7 +202,7 @@ static struct status *change_node(struct fiber *f, struct rpc_context *ctx, cons
 static struct status *may_change_shards(struct node *n)
 {
     if (!n->is_up || n->meta == NULL) {
-        return starting();
+        return starting(n);
     }
     return version_has(meta_version(n->meta), FEATURE_NODE_CHANGES)
                ? NULL
@@ -347,7 +350,7 @@ static struct status *flush(struct fiber *f, struct rpc_context *ctx, const void
     (void)request;
     const struct node *n = handler_ctx;
     if (!n->is_up) {
-        return starting();
+        return starting(n);
     }
     struct status *st = NULL;
     turn_on_thread(f, flush_aside, &st);
@@ -360,7 +363,7 @@ static struct status *test_login(struct fiber *f, struct rpc_context *ctx, const
 {
     struct node *n = handler_ctx;
     if (n->router == NULL) {
-        return n->config->role_router ? starting()
+        return n->config->role_router ? starting(n)
                                       : status_new(INVALID, "this node has no router role, and takes no logins");
     }
     return grpc_sql_test_login(f, ctx, request, (Sherd__V1__TestLoginReply **)out_reply);

@@ -4,15 +4,18 @@
 #include "base/log.h"
 #include "base/scoped.h"
 #include "formation.h"
+#include "health.h"
+#include "machine.h"
 #include "replication/witness.h"
 #include "sherd/v1/node.pb-c.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 #include <string.h>
 
 #define WITNESS_METHOD "/sherd.v1.Node/Witness"
 
-enum { PROBE_MS = 1000, ASK_MS = 1500, REGISTER_MS = 5000, PAUSE_MS = 500 };
+enum { PROBE_MS = 1000, ASK_MS = 1500, REGISTER_MS = 5000, PAUSE_MS = 500, TELL_AGAIN_MS = 60000 };
 
 /* ---- answering ---- */
 
@@ -80,15 +83,57 @@ struct question {
     struct fiber *fiber;            /* while it waits for the reply */
     Sherd__V1__WitnessReply *reply; /* or NULL */
     bool has_no_record;             /* The peer is there, but may be starting itself. */
+    bool is_old;                    /* Its release lacks the method. */
+    bool is_stranger;               /* Another node or cluster answers there. */
 };
 
 struct survey {
     struct node *node;
     struct arena *arena;
-    struct question questions[2 * CONFIG_PEERS_MAX];
+    struct question questions[2 * CONFIG_PEERS_MAX + 1];
     int count;
-    bool is_restart; /* A peer has found this process at the registered address. */
+    bool is_restart;     /* A peer has found this process at the registered address. */
+    bool needs_majority; /* The machine is new, and nobody has confirmed it yet. */
 };
+
+static bool has_answered(const struct survey *s, uint64_t node_id)
+{
+    for (const struct question *x = s->questions; x < s->questions + s->count; x++) {
+        bool has_replied = x->fiber == NULL && x->reply != NULL;
+        if (x->peer.node_id == node_id && (has_replied || x->has_no_record || x->is_old)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+struct tally {
+    int voters, answers;
+};
+
+static struct tally count_answers(const struct survey *s)
+{
+    const struct identity *id = &s->node->identity;
+    const struct config *c = s->node->config;
+    struct tally t = {.voters = !id->lacks_vote, .answers = !id->lacks_vote};
+    for (int i = 0; i < id->peer_count; i++) {
+        t.voters += !id->peers[i].lacks_vote;
+        t.answers += !id->peers[i].lacks_vote && has_answered(s, id->peers[i].node_id);
+    }
+    bool knows_nodes = id->version != 0 || id->peer_count > 0;
+    for (int i = 0; !knows_nodes && i < c->peer_count; i++) {
+        t.voters += c->peers[i].node_id != id->node_id;
+        t.answers += has_answered(s, c->peers[i].node_id);
+    }
+    return t;
+}
+
+/* After a rescue or a salvage, the identity lists no peer, whether or not the node had a vote. */
+static bool lacks_majority(const struct survey *s)
+{
+    struct tally t = count_answers(s);
+    return s->needs_majority && t.voters > 0 && 2 * t.answers <= t.voters;
+}
 
 static void ask(struct fiber *f, void *arg)
 {
@@ -107,10 +152,12 @@ static void ask(struct fiber *f, void *arg)
                         &sherd__v1__witness_reply__descriptor, s->arena, (void **)&x->reply);
     x->fiber = NULL;
     x->has_no_record = status_is(st, STATUS_NOT_FOUND);
-    if (status_consume(st) || x->reply->process != n->process) {
+    x->is_old = status_is(st, STATUS_UNSUPPORTED);
+    x->is_stranger = status_is(st, STATUS_DENIED);
+    s->is_restart |= !status_consume(st) && x->reply->process == n->process;
+    if (!s->is_restart || lacks_majority(s)) {
         return;
     }
-    s->is_restart = true;
     for (int i = 0; i < s->count; i++) { /* A restart does not wait for silent peers. */
         if (s->questions[i].fiber != NULL) {
             fiber_cancel(s->questions[i].fiber);
@@ -132,10 +179,33 @@ static void add_peer(struct survey *s, struct config_peer peer)
     }
 }
 
-static struct survey *ask_peers(struct fiber *f, struct node *n, struct arena *a)
+/* If the whole cluster has moved, cluster.join may be the only address that is still right. */
+static void add_join_peer(struct fiber *f, struct survey *s)
+{
+    const struct node *n = s->node;
+    size_t size = sizeof(n->identity.peers[0].host);
+    struct config_peer p = {0};
+    Sherd__V1__IdentityRequest q = SHERD__V1__IDENTITY_REQUEST__INIT;
+    Sherd__V1__IdentityReply *there = NULL;
+    if (status_consume(formation_join_address(n->config, &p, arena_alloc(s->arena, size), size))) {
+        return; /* formation_join() reports it. */
+    }
+    uint64_t old = fiber_set_deadline(f, loop_clock_ns(n->loop) + ms_to_ns(PROBE_MS));
+    struct status *st =
+        grpc_unary_call(f, n->loop, p.host, p.grpc_port, "/sherd.v1.Node/Identity", &q.base,
+                        &sherd__v1__identity_reply__descriptor, s->arena, (void **)&there);
+    fiber_set_deadline(f, old);
+    if (!status_consume(st)) {
+        p.node_id = there->node_id;
+        add_peer(s, p);
+    }
+}
+
+static struct survey *ask_peers(struct fiber *f, struct node *n, struct arena *a,
+                                bool needs_majority)
 {
     struct survey *s = ARENA_NEW(a, struct survey);
-    *s = (struct survey){.node = n, .arena = a};
+    *s = (struct survey){.node = n, .arena = a, .needs_majority = needs_majority};
     for (int i = 0; i < n->identity.peer_count; i++) {
         struct identity_peer *p = &n->identity.peers[i];
         add_peer(s, (struct config_peer){
@@ -143,6 +213,9 @@ static struct survey *ask_peers(struct fiber *f, struct node *n, struct arena *a
     }
     for (int i = 0; i < n->config->peer_count; i++) {
         add_peer(s, n->config->peers[i]);
+    }
+    if (needs_majority && n->config->join != NULL) {
+        add_join_peer(f, s);
     }
     struct fan fan;
     fan_init(&fan);
@@ -198,22 +271,32 @@ static bool have_all_answered(const struct survey *s)
     const struct identity *id = &s->node->identity;
     for (int i = 0; i < id->peer_count; i++) {
         const struct identity_peer *known = &id->peers[i];
-        bool has_answered = false;
+        bool is_there = false;
         for (const struct question *x = s->questions; x < s->questions + s->count; x++) {
             bool is_moving = x->has_no_record && (strcmp(x->peer.host, known->host) != 0 ||
                                                   x->peer.grpc_port != known->grpc_port);
-            has_answered |= x->peer.node_id == known->node_id && (x->reply != NULL || is_moving);
+            is_there |= x->peer.node_id == known->node_id && (x->reply != NULL || is_moving);
         }
-        if (!has_answered) {
+        if (!is_there) {
             return false;
         }
     }
     return true;
 }
 
+static struct status *register_through(struct fiber *f, struct survey *s, const struct question *x)
+{
+    const struct node *n = s->node;
+    uint64_t old = fiber_set_deadline(f, loop_clock_ns(n->loop) + ms_to_ns(REGISTER_MS));
+    struct status *st = formation_register(f, n->loop, n->config, &x->peer, &n->identity);
+    fiber_set_deadline(f, old);
+    s->needs_majority &= st != NULL; /* A majority has committed it. */
+    return st;
+}
+
 /* The original and the silent peers may be a majority behind a partition. A registration that
  * commits without this node's vote proves that they are not. Returns false if that is still due. */
-static bool register_move(struct fiber *f, const struct survey *s)
+static bool register_move(struct fiber *f, struct survey *s)
 {
     struct node *n = s->node;
     bool is_due = false;
@@ -225,9 +308,7 @@ static bool register_move(struct fiber *f, const struct survey *s)
         if (have_all_answered(s)) {
             return true;
         }
-        uint64_t old = fiber_set_deadline(f, loop_clock_ns(n->loop) + ms_to_ns(REGISTER_MS));
-        struct status *st = formation_register(f, n->loop, n->config, &x->peer, &n->identity);
-        fiber_set_deadline(f, old);
+        struct status *st = register_through(f, s, x);
         if (st == NULL) {
             return true;
         }
@@ -241,18 +322,118 @@ static bool register_move(struct fiber *f, const struct survey *s)
     return !is_due;
 }
 
-struct status *copies_check_start(struct fiber *f, struct node *n)
+/* ---- a new machine ---- */
+
+/* Sets n->machine. Returns whether the node has to wait for a majority. */
+static bool is_on_new_machine(struct node *n)
 {
-    while (n->identity.is_member) {
+    struct status *st = machine_identify(n->config, &n->machine);
+    bool is_same = st == NULL && n->machine == n->identity.machine;
+    if (st != NULL) {
+        LOGW("server", "this counts as a new machine, because its identity is incomplete: %s",
+             st->message);
+        status_free(st);
+    }
+    if (is_same || n->identity.machine == 0 || n->accept_old_disk != NULL) {
+        return false;
+    }
+    SCOPED_ARENA(a);
+    if (n->confirm_machine == NULL) {
+        return true;
+    }
+    bool is_confirmed = strcmp(n->confirm_machine, arena_printf(a, "%" PRIx64, n->machine)) == 0;
+    LOGW("server", "--confirm-machine names %s",
+         is_confirmed ? "this machine, so the node does not wait for a majority"
+                      : "another machine, and is ignored");
+    return !is_confirmed;
+}
+
+/* The voters may have changed since the identity was written, or have other addresses. */
+static bool confirm_machine(struct fiber *f, struct survey *s)
+{
+    for (const struct question *x = s->questions; x < s->questions + s->count; x++) {
+        if (lacks_majority(s) && x->reply != NULL && x->reply->is_witness_up) {
+            status_free(register_through(f, s, x)); /* The caller reports the missing majority. */
+        }
+    }
+    return !lacks_majority(s);
+}
+
+/* Fails if no majority can help, because the directory is stale or belongs to another cluster. */
+static struct status *check_wait(struct fiber *f, const struct survey *s)
+{
+    const struct node *n = s->node;
+    TRY(status_wrap(group_check_writes(n->log, NULL, 0, (struct seen_writes){0}),
+                    "data directory \"%s\"", n->config->data_dir));
+    for (const struct question *x = s->questions; x < s->questions + s->count; x++) {
+        if (x->is_stranger) {
+            return formation_strangers(f, n->loop, n->config, &n->identity);
+        }
+    }
+    return NULL;
+}
+
+/* Takes `why`, which may be NULL. Administrators, clients and probes get it. */
+static void set_unconfirmed(struct node *n, struct status *why)
+{
+    struct status *old = n->unconfirmed;
+    n->unconfirmed = why;
+    health_tell(n);
+    status_free(old);
+}
+
+static void report_wait(const struct survey *s, uint64_t *io_tell_ns)
+{
+    struct node *n = s->node;
+    struct tally t = count_answers(s);
+    struct status *why = status_hint(
+        status_sql(UNAVAILABLE, "57P03",
+                   "node %" PRIu64 " last ran on another machine or address, and waits for a "
+                   "majority to confirm that it is no copy: it reaches %d of %d voters",
+                   n->identity.node_id, t.answers, t.voters),
+        "Start the other nodes, or repair the network or cluster.initial. If the original is "
+        "stopped for good, you can restart this server with --confirm-machine %" PRIx64
+        ". If this is a copy, empty its data directory.",
+        n->machine);
+    set_unconfirmed(n, why);
+    if (loop_clock_ns(n->loop) >= *io_tell_ns) {
+        *io_tell_ns = loop_clock_ns(n->loop) + ms_to_ns(TELL_AGAIN_MS);
+        LOGW("server", "%s. %s", why->message, why->hint);
+        (void)fprintf(stderr, "sherdd: %s. %s\n", why->message, why->hint);
+    }
+}
+
+/* ---- the checks ---- */
+
+static struct status *await_peers(struct fiber *f, struct node *n, bool needs_majority)
+{
+    for (uint64_t tell_ns = 0; n->identity.is_member;) {
         SCOPED_ARENA(a);
-        const struct survey *s = ask_peers(f, n, a);
+        struct survey *s = ask_peers(f, n, a, needs_majority);
         TRY(refuse_copy(s));
-        if (s->is_restart || register_move(f, s)) {
+        if ((s->is_restart || register_move(f, s)) && confirm_machine(f, s)) {
             break;
+        }
+        TRY(fiber_check(f));
+        if (lacks_majority(s)) {
+            TRY(check_wait(f, s));
+            report_wait(s, &tell_ns);
+        } else {
+            set_unconfirmed(n, NULL); /* register_move() has told what is missing. */
         }
         TRY(fiber_sleep(f, ms_to_ns(PAUSE_MS)));
     }
     return fiber_check(f);
+}
+
+struct status *copies_check_start(struct fiber *f, struct node *n)
+{
+    struct status *st = await_peers(f, n, is_on_new_machine(n));
+    if (!n->identity.is_member) { /* It is stored together with the membership. */
+        n->identity.machine = n->machine;
+    }
+    set_unconfirmed(n, NULL);
+    return st;
 }
 
 static bool count_node(void *count, struct slice key, struct slice value, uint64_t revision)
@@ -281,6 +462,6 @@ struct status *copies_check_registration(struct fiber *f, struct node *n)
         return NULL;
     }
     n->has_moved |= is_elsewhere(n, r);
-    TRY(refuse_copy(ask_peers(f, n, a)));
+    TRY(refuse_copy(ask_peers(f, n, a, false)));
     return r->is_running ? already_running(n, r) : NULL;
 }

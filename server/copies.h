@@ -11,6 +11,11 @@
  *
  * An original that was only cut off is ignored from the moved node's first write on
  * (replication/disks.h).
+ *
+ * Silent peers say nothing. So a directory that last ran on another machine (machine.h) also needs
+ * answers from a majority of the metadata group's voters, as its identity lists them, or the word of
+ * the operator. The node itself counts, and so does a peer that is starting, since that may have
+ * moved too. The identity gets the new machine only after the node has registered (keeper.c).
  */
 #ifndef SERVER_COPIES_H
 #define SERVER_COPIES_H
@@ -20,7 +25,8 @@
 /* Call this before grpc_front_start(). */
 void copies_serve(struct node *n);
 
-/* Call this before the node joins or opens its groups. It passes if no peer answers. */
+/* Call this before the node joins or opens its groups. If no peer answers, it passes only on the
+ * same machine as last time. */
 struct status *copies_check_start(struct fiber *f, struct node *n) STATUS_MUST_CHECK;
 
 /* Repeats the check with the node's own metadata, since peers may have been unreachable or of an

@@ -32,6 +32,10 @@ static const char *pause_of(const struct node *n)
     if (n->is_stopping) {
         return "this node is stopping";
     }
+    if (n->unconfirmed != NULL) {
+        return "this node is on another machine, and waits for a majority or the operator to "
+               "confirm that";
+    }
     if (!n->is_up) {
         return "this node is starting";
     }
@@ -110,7 +114,7 @@ void health_tell(struct node *n)
     if (n->pgwire != NULL) {
         pgwire_set_refusal(n->pgwire, failure);
     }
-    grpc_sql_set_serving(is_serving);
+    grpc_sql_set_serving(is_serving, n->unconfirmed);
     grpc_front_set_serving(n->front, "", is_serving);
     grpc_front_set_serving(n->front, "sherd.v1.Sql", is_serving && n->router != NULL);
     if (n->sdk_front != NULL) {

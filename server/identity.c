@@ -6,10 +6,11 @@
  *   nonce 9f3c...
  *   cluster 7d21... name
  *   member 1 generation 7          the generation counts the saves, from cluster version 12 on
+ *     machine 5be0... nonvoter     (on the same line) older releases ignore these words, and drop them
  *   version 2                      (format 4) the cluster's: older binaries refuse the directory
  *   formed 1 0a33...
  *   formed 2 ...
- *   peer 1 10.0.0.1 7433 7434      (format 3) other nodes that may have the metadata
+ *   peer 1 10.0.0.1 7433 7434      (format 3) other nodes that may have the metadata; "nonvoter" may follow
  *   end 8c01...          checksum of all before it; format 1 had none
  *
  * Format 4 is written from cluster version 2 on: until then a node may go back to a binary that
@@ -35,6 +36,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 #include <xxhash.h>
+
+#define NONVOTER " nonvoter"
 
 static struct status *make_dirs(const char *path)
 {
@@ -113,6 +116,12 @@ static struct status *check_version(const char *path, const struct identity *id)
                              "Upgrade through the releases in between, and finish each upgrade.");
 }
 
+static bool ends_with_nonvoter(const char *line)
+{
+    const char *last = strrchr(line, ' ');
+    return last != NULL && strcmp(last, NONVOTER) == 0;
+}
+
 static struct status *parse(const char *path, char *text, struct identity *out)
 {
     bool has_end = false;
@@ -144,7 +153,12 @@ static struct status *parse(const char *path, char *text, struct identity *out)
         } else if (sscanf(l, "cluster %" SCNx64 " %63[^\n]", &a, out->cluster_name) >= 1) {
             out->cluster_id = a;
         } else if (sscanf(l, "member %u", &member) == 1) {
+            const char *machine = strstr(l, " machine ");
             out->is_member = member != 0;
+            out->lacks_vote = ends_with_nonvoter(l);
+            if (machine != NULL && sscanf(machine, " machine %" SCNx64, &out->machine) != 1) {
+                return damaged(path, "damaged");
+            }
         } else if (sscanf(l, "version %" SCNu32, &out->version) == 1) {
             continue;
         } else if (sscanf(l, "formed %" SCNu64 " %" SCNx64, &a, &b) == 2 &&
@@ -156,7 +170,7 @@ static struct status *parse(const char *path, char *text, struct identity *out)
                           &out->peers[out->peer_count].node_id, out->peers[out->peer_count].host,
                           &out->peers[out->peer_count].grpc_port,
                           &out->peers[out->peer_count].raft_port) == 4) {
-            out->peer_count++;
+            out->peers[out->peer_count++].lacks_vote = ends_with_nonvoter(l);
         } else if (version == 1 && strcmp(l, "end") == 0) {
             has_end = true;
         } else if (sscanf(l, "end %" SCNx64, &a) == 1 && a == sum) {
@@ -182,7 +196,10 @@ struct status *identity_save(const char *data_dir, const struct identity *id)
     if (id->version >= version_of(FEATURE_REPAIRS)) { /* Older releases read past it. */
         buf_printf(&b, " generation %" PRIu64, ++last_generation);
     }
-    buf_put_u8(&b, '\n');
+    if (id->machine != 0) {
+        buf_printf(&b, " machine %" PRIx64, id->machine);
+    }
+    buf_printf(&b, "%s\n", id->lacks_vote ? NONVOTER : "");
     if (is_new) {
         buf_printf(&b, "version %" PRIu32 "\n", id->version);
     }
@@ -192,8 +209,8 @@ struct status *identity_save(const char *data_dir, const struct identity *id)
     }
     for (int i = 0; i < id->peer_count; i++) {
         const struct identity_peer *p = &id->peers[i];
-        buf_printf(&b, "peer %" PRIu64 " %s %u %u\n", p->node_id, p->host, p->grpc_port,
-                   p->raft_port);
+        buf_printf(&b, "peer %" PRIu64 " %s %u %u%s\n", p->node_id, p->host, p->grpc_port,
+                   p->raft_port, p->lacks_vote ? NONVOTER : "");
     }
     buf_printf(&b, "end %" PRIx64 "\n", XXH3_64bits(b.data, b.len));
     return small_file_write(&file, buf_slice(&b));

@@ -18,6 +18,8 @@ struct identity {
     uint64_t cluster_id; /* 0: no cluster yet */
     bool is_member;      /* first content is written: never form again */
     uint32_t version;    /* of the cluster, as last heard (base/version.h); 0: not at 2 yet */
+    uint64_t machine;    /* on which the node last ran (machine.h); 0: not recorded yet */
+    bool lacks_vote;     /* It is known not to be a voter of the metadata group. */
     bool is_born_encrypted;
     char cluster_name[64];
     int formed_count; /* the disks that formed the cluster, when this one was among them */
@@ -29,6 +31,7 @@ struct identity {
         uint64_t node_id;
         char host[256];
         uint16_t grpc_port, raft_port;
+        bool lacks_vote;
     } peers[CONFIG_PEERS_MAX];
 };
 

@@ -1,7 +1,8 @@
 /*
  * What the identity of the data directory learns while the node runs: the cluster version, so that
  * an older binary refuses what it could not read (base/version.h), and the addresses of the others,
- * so that the node finds its cluster when all founders have left.
+ * so that the node finds its cluster when all founders have left. It also gets the machine, which
+ * the cluster has accepted by now, and the voters that have to confirm the next one (copies.h).
  *
  * A fiber of its own, woken by the watch; the file is written on a worker, since a disk may take
  * its time. A write that fails is tried again: until it succeeds the metadata group alone refuses
@@ -11,6 +12,7 @@
 #include "node.h"
 #include "node_encryption.h"
 #include "node_stores.h"
+#include "quorum.h"
 
 #include "base/log.h"
 #include "base/mem.h"
@@ -63,11 +65,13 @@ static bool note_node(void *ctx, struct slice key, struct slice value, uint64_t 
 
 static bool is_same(const struct identity *x, const struct identity *y)
 {
-    bool same = x->version == y->version && x->peer_count == y->peer_count;
+    bool same = x->version == y->version && x->peer_count == y->peer_count &&
+                x->machine == y->machine && x->lacks_vote == y->lacks_vote;
     for (int i = 0; same && i < x->peer_count; i++) {
         const struct identity_peer *p = &x->peers[i], *q = &y->peers[i];
         same = p->node_id == q->node_id && p->grpc_port == q->grpc_port &&
-               p->raft_port == q->raft_port && strcmp(p->host, q->host) == 0;
+               p->raft_port == q->raft_port && strcmp(p->host, q->host) == 0 &&
+               p->lacks_vote == q->lacks_vote;
     }
     return same;
 }
@@ -77,10 +81,17 @@ static bool has_news(struct node *n, struct identity *out)
 {
     uint32_t version = meta_version(n->meta)->now;
     *out = n->identity;
-    out->version = version;
-    out->peer_count = 0;
-    meta_scan(n->meta, slice_str("node/"), note_node, out);
-    return version >= version_of(FEATURE_IDENTITY_4) && !is_same(out, &n->identity);
+    out->machine = n->machine;
+    if (version >= version_of(FEATURE_IDENTITY_4)) {
+        out->version = version;
+        out->peer_count = 0;
+        meta_scan(n->meta, slice_str("node/"), note_node, out);
+        out->lacks_vote = quorum_excludes(n, out->node_id);
+        for (int i = 0; i < out->peer_count; i++) {
+            out->peers[i].lacks_vote = quorum_excludes(n, out->peers[i].node_id);
+        }
+    }
+    return !is_same(out, &n->identity);
 }
 
 static struct status *keep(struct fiber *f, struct identity_keeper *k, struct saving *s)
@@ -126,7 +137,8 @@ static void changed(struct meta_listener *l, struct slice key, struct slice valu
 {
     (void)value;
     (void)deleted;
-    if (slice_has_prefix(key, slice_str("node/")) || slice_has_prefix(key, slice_str("setting/"))) {
+    if (slice_has_prefix(key, slice_str("node/")) || slice_has_prefix(key, slice_str("setting/")) ||
+        slice_eq(key, slice_str("members"))) {
         cond_signal(&CONTAINER_OF(l, struct identity_keeper, listener)->wake);
     }
 }

@@ -110,6 +110,8 @@ static const char usage[] =
     "                       start although the data directory is stale. Use it only when all\n"
     "                       nodes were restored from disk snapshots; acknowledged rows may be "
     "lost\n"
+    "  --confirm-machine ID start on another machine than last time without waiting for a majority.\n"
+    "                       The waiting server prints ID. Use it only when the original is stopped\n"
     "  --rejoin             let an empty data directory take the place of this node's lost one.\n"
     "                       The node keeps its id, and gets all its replicas from the others\n"
     "  --rescue-metadata    make this stopped node the only member of the metadata group, and\n"
@@ -402,6 +404,7 @@ int main(int argc, char **argv)
         {"config", required_argument, NULL, 'c'},
         {"check-config", required_argument, NULL, 'k'},
         {"accept-old-disk", required_argument, NULL, 'a'},
+        {"confirm-machine", required_argument, NULL, 'm'},
         {"rejoin", no_argument, NULL, 'j'},
         {"rescue-metadata", no_argument, NULL, 'r'},
         {"salvage", required_argument, NULL, 'g'},
@@ -436,6 +439,9 @@ int main(int argc, char **argv)
             break;
         case 'a':
             m.node.accept_old_disk = is_restart ? NULL : optarg;
+            break;
+        case 'm':
+            m.node.confirm_machine = optarg;
             break;
         case 'j':
             m.node.is_told_to_rejoin = true;

@@ -25,6 +25,7 @@ struct node {
     struct node_loops loops; /* the parts of each loop; those below are the ones of loop 0 */
     struct config *config;
     const char *accept_old_disk; /* the cluster's name as the operator gave it; or NULL */
+    const char *confirm_machine; /* the machine's identity as the operator gave it; or NULL */
     bool is_offline;             /* It only works on its files, as for --rescue-metadata. */
     bool is_told_to_rejoin;      /* by --rejoin */
     const char *loss;            /* why the former process has found that it must rejoin; or NULL */
@@ -91,6 +92,8 @@ struct node {
     bool has_failed_reload;       /* The last SIGHUP has left the old configuration in force. */
     bool has_moved;               /* It was registered at another address before this start. */
     uint64_t process;             /* A random number that identifies this start; never 0. */
+    uint64_t machine;             /* machine.h */
+    struct status *unconfirmed;   /* why the start waits on this machine (copies.h); or NULL */
     struct meta_listener geos_listener;
 };
 

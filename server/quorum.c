@@ -55,18 +55,42 @@ static bool count_node(void *ctx, struct slice key, struct slice value, uint64_t
     return true;
 }
 
+/* NULL if they are not known. */
+static const Sherd__V1__MetaMembers *read_members(struct node *n, struct arena *a)
+{
+    struct slice value;
+    void *members = NULL;
+    return meta_get(n->meta, slice_str("members"), &value, NULL) &&
+                   !status_consume(
+                       pb_unpack(&sherd__v1__meta_members__descriptor, a, value, &members))
+               ? members
+               : NULL;
+}
+
+bool quorum_excludes(struct node *n, uint64_t node_id)
+{
+    SCOPED_ARENA(a);
+    const Sherd__V1__NodeDesc *d = NULL;
+    struct census c = {.node = n, .members = read_members(n, a)};
+    if (c.members != NULL) {
+        return meta_get_node(n->meta, a, node_id, &d) && d != NULL && d->address != NULL &&
+               !votes(&c, d);
+    }
+    /* The list is stored at the group's first change. Until then the founders vote, and only they know who they are. */
+    const struct identity *id = &n->identity;
+    for (int i = 0; i < id->formed_count; i++) {
+        if (id->formed[i].node_id == node_id) {
+            return false;
+        }
+    }
+    return id->formed_count > 0 || node_id == id->node_id;
+}
+
 /* Asking for a connection also opens it. The caller frees `names`. */
 static struct census take_census(struct node *n)
 {
     SCOPED_ARENA(a);
-    struct census c = {.node = n};
-    struct slice value;
-    uint64_t revision;
-    void *members = NULL;
-    if (meta_get(n->meta, slice_str("members"), &value, &revision) &&
-        !status_consume(pb_unpack(&sherd__v1__meta_members__descriptor, a, value, &members))) {
-        c.members = members;
-    }
+    struct census c = {.node = n, .members = read_members(n, a)};
     meta_scan(n->meta, slice_str("node/"), count_node, &c);
     c.members = NULL;
     return c;

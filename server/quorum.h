@@ -17,6 +17,8 @@ void quorum_watch(struct node *n);
 struct status *quorum_check(struct node *n) STATUS_MUST_CHECK;
 /* This node is connected to a majority of the metadata group. */
 bool quorum_is_in_reach(struct node *n);
+/* Whether the node with this id is known not to be a voter of the metadata group. */
+bool quorum_excludes(struct node *n, uint64_t node_id);
 /* Takes the error of a request to the metadata group, and explains it if nodes are missing. */
 struct status *quorum_explain(struct node *n, struct status *st) STATUS_MUST_CHECK;
 

@@ -21,6 +21,7 @@ struct service {
     struct list visits;
     struct cond visit_ended;
     _Atomic bool is_serving; /* All loops read it. */
+    _Atomic(const struct status *) start_error;
 };
 
 /* A call that uses the routers. The node's stop cancels it, and waits for it. */
@@ -33,6 +34,10 @@ static struct service *service; /* one per process */
 
 static struct status *ready(const struct service *v)
 {
+    const struct status *start_error = v->start_error;
+    if (start_error != NULL) {
+        return status_copy(start_error);
+    }
     return *v->router != NULL && v->login != NULL
                ? NULL
                : status_hint(status_new(UNAVAILABLE, "the node is starting, or has no router role"),
@@ -204,10 +209,11 @@ void grpc_sql_register(struct grpc_front *front, struct loop *l, struct router *
     grpc_sql_serve(front);
 }
 
-void grpc_sql_set_serving(bool is_serving)
+void grpc_sql_set_serving(bool is_serving, const struct status *start_error)
 {
     if (service != NULL) {
         service->is_serving = is_serving;
+        service->start_error = start_error;
     }
 }
 

@@ -1,19 +1,24 @@
-"""A copy of a node's data directory is started at another address (docs/operating/nodes.md).
+"""A copy of a node's data directory is started at another address or on another machine (docs/operating/nodes.md).
 
 usage: test_copies.py [--long] [CASE...]
 """
 import contextlib
 import pathlib
+import re
 import shutil
 import signal
+import socket
 import sys
 
+import release
 from cluster import query
-from server import await_that, expect, expect_text, run_cases
+from server import SHERDD, await_that, expect, expect_text, run_cases
 from servers import Servers
 
 PATIENCE_S = 120
+BEFORE_MACHINES = "37401b06"  # release 0.11.0
 RUNNING, STALE = "node 3 is already running", "data directory is stale"
+WAITS = "waits for a majority to confirm that it is no copy"
 
 
 @contextlib.contextmanager
@@ -160,17 +165,150 @@ def all_moved(c):
     add_row(c, 6)
 
 
+def put_on_machine(server, name, source="etc/machine-id"):
+    """Returns the path of the file that names the machine."""
+    root = pathlib.Path(server.dir, "machine")
+    for folder in "etc", "sys/class/net/eth0/device", "sys/class/net/veth0":
+        (root / folder).mkdir(parents=True, exist_ok=True)
+    (root / source).write_text(name)
+    server.environment["SHERD_MACHINE_ROOT"] = str(root)
+    return root / source
+
+
+def identity(server):
+    return pathlib.Path(server.data, "identity")
+
+
+def machine_of(server):
+    found = re.search(r" machine (\w+)", identity(server).read_text())
+    return found and found[1]
+
+
+def listens(server, port):
+    with socket.socket() as s:
+        return s.connect_ex(("127.0.0.1", server.ports[port])) == 0
+
+
+def waits(server):
+    """Starts it. It cannot vote or serve, because it opens neither port."""
+    server.spawn()
+    await_that(lambda: WAITS in server.text() or listens(server, "raft") or not server.is_up(), "the node waits", PATIENCE_S)
+    expect(WAITS in server.text() and not listens(server, "raft") and not listens(server, "sql"), server.text())
+    return server.text()
+
+
+def votes_alone(server):
+    server.spawn()
+    await_that(lambda: WAITS in server.text() or listens(server, "raft"), "the node opens its Raft port", PATIENCE_S)
+    expect(WAITS not in server.text(), server.text())
+
+
+def isolated(c):
+    """A copy that reaches nobody says why it waits, and is refused when the others answer."""
+    with paused(c[1]), paused(c[2]):
+        with paused(c[3]):
+            clone(c, 4)
+        expect_text(waits(c[4]), "1 of 3 voters")
+        c.says("status", 1, WAITS, "--confirm-machine", via=4)
+        expect_text(c.sherd("sql -c", "TABLE t", via=4)[1], WAITS)
+    expect(c[4].wait_end(PATIENCE_S) == 1, c[4].text())
+    expect_text(c[4].text(), RUNNING)
+    add_row(c, 3)
+
+
+def new_hosts(c):
+    """Two nodes on new machines confirm each other. Until then, neither a restart nor a damaged file ends the wait."""
+    c.kill(1, 2, 3)
+    before = machine_of(c[3])
+    for n in 1, 3:
+        put_on_machine(c[n], f"host {n}")
+    waits(c[3])
+    c.kill(3)
+    identity(c[3]).write_text(identity(c[3]).read_text().replace(" machine ", " mxchine "))
+    waits(c[3])
+    c.start(1)
+    add_row(c, 3)
+    await_that(lambda: machine_of(c[3]) != before, "the new machine is stored", PATIENCE_S)
+    c.kill(1, 3)
+    put_on_machine(c[3], "comes and goes", "sys/class/net/veth0/address")
+    votes_alone(c[3])
+    c.kill(3)
+    put_on_machine(c[3], "02:00:00:00:00:01", "sys/class/net/eth0/address")
+    waits(c[3])
+
+
+def confirmed(c):
+    """The operator's word counts only on the machine that it names. An unreadable source never passes for the same machine."""
+    c.kill(1, 2, 3)
+    source = put_on_machine(c[3], "new")
+    option = re.search(r"--confirm-machine \w+", waits(c[3]))[0]
+    c.kill(3)
+    c[3].prefix = ["sh", "-c", f'exec "$@" {option}', "sh"]
+    source.write_text("a clone of it")
+    waits(c[3])
+    c.kill(3)
+    source.write_text("new")
+    votes_alone(c[3])
+    c.start(1)
+    add_row(c, 3)
+    c.kill(3)
+    c[3].prefix, before = [], machine_of(c[3])
+    source.unlink()
+    source.mkdir()
+    c.start(3)
+    await_that(lambda: machine_of(c[3]) != before, "the incomplete identity is stored", PATIENCE_S)
+    c.kill(1, 3)
+    waits(c[3])
+    expect_text(pathlib.Path(c[3].dir, "log/system.log").read_text(), "identity is incomplete", "machine-id")
+
+
+def nonvoters(c):
+    """Nodes without a vote do not count, and one that has moved with its cluster finds it through cluster.join."""
+    c.join(7)
+    await_that(lambda: all(identity(c[n]).read_text().count("nonvoter") == 1 for n in (1, 2, 3, 7)), "all know the voters", PATIENCE_S)
+    c.kill(7)
+    move(c, 1, 2, 3)
+    put_on_machine(c[7], "new")
+    c[7].values["cluster.join"] = f"127.0.0.1:{c[4].ports['grpc']}"
+    expect_text(waits(c[7]), "0 of 3 voters")
+    c.start(4, 5)
+    c.await_ready(7)
+    add_row(c, 7)
+
+
+def rollback(c):
+    """The cluster begins with release 0.11.0, which stores no machine, and opens a directory that has one."""
+    c.kill(1, 2, 3)
+    old, c[3].binary = c[3].binary, SHERDD
+    put_on_machine(c[3], "first")
+    votes_alone(c[3])
+    c.start(1)
+    await_that(lambda: machine_of(c[3]), "the machine is stored", PATIENCE_S)
+    c.kill(1, 3)
+    put_on_machine(c[3], "second")
+    waits(c[3])
+    c.start(1)
+    add_row(c, 3)
+    c.kill(3)
+    expect(machine_of(c[3]), identity(c[3]).read_text())
+    c[3].binary = old
+    c.start(3)
+    expect(query(c.connect(3), "TABLE t") == [(3,)], "the row is lost")
+
+
 def run(case):
     with contextlib.ExitStack() as stack:
-        c = stack.enter_context(Servers(1 if case is only_node else 3))
+        binary = release.server_of(BEFORE_MACHINES) if case is rollback else SHERDD
+        c = stack.enter_context(Servers(1 if case is only_node else 3, binary=binary))
         query(c.connect(1), "CREATE TABLE t (id int PRIMARY KEY)")
         c.await_equal()
         case(c)
 
 
 def main():
-    every = [moved, running, stale_while_cut_off, current_while_cut_off, minority, majority_moved, only_node, all_moved]
-    chosen = [x for x in every if x.__name__ in sys.argv] or (every if "--long" in sys.argv else [moved, only_node])
+    every = [moved, running, stale_while_cut_off, current_while_cut_off, minority, majority_moved, only_node, all_moved,
+             isolated, new_hosts, confirmed, nonvoters, rollback]
+    chosen = [x for x in every if x.__name__ in sys.argv] or (every if "--long" in sys.argv else [moved, only_node, new_hosts])
     return run_cases([(x.__name__, lambda x=x: run(x)) for x in chosen])
 
 
