@@ -19,13 +19,14 @@ static const struct verb {
     const char *name;
     const char *statement; /* NULL: it only reads */
     const char *options;   /* the letters of those below that it takes; 'C' is the connection */
-} verbs[] = {{"create", "CREATE STANDBY", "CeoRn"},
+} verbs[] = {{"create", "CREATE STANDBY", "CeoRwn"},
              {"status", NULL, "j"},
              {"switchover", "ALTER STANDBY SWITCHOVER", "C"},
              {"promote", "ALTER STANDBY PROMOTE", "al"},
              {"lost", NULL, ""},
              {"rejoin", "ALTER STANDBY REJOIN", "Cx"},
-             {"set", "ALTER STANDBY SET", "CeoR"},
+             {"resume", "ALTER STANDBY RESUME", ""},
+             {"set", "ALTER STANDBY SET", "CeoRw"},
              {"compare", "ALTER STANDBY COMPARE", ""},
              {"drop", "DROP STANDBY", ""}};
 
@@ -49,15 +50,12 @@ static void add_option(struct arena *a, struct request *q, const char *name, con
 
 static int read_options(struct branch_command *c, int argc, char **argv, struct request *q)
 {
-    static const struct option options[] = {{"delay", required_argument, NULL, 'e'},
-                                            {"hold", required_argument, NULL, 'o'},
-                                            {"ignore-regions", no_argument, NULL, 'R'},
-                                            {"no-wait", no_argument, NULL, 'n'},
-                                            {"json", no_argument, NULL, 'j'},
-                                            {"at", required_argument, NULL, 'a'},
-                                            {"accept-loss", no_argument, NULL, 'l'},
-                                            {"discard", no_argument, NULL, 'x'},
-                                            {0}};
+    static const struct option options[] = {
+        {"delay", required_argument, NULL, 'e'},    {"hold", required_argument, NULL, 'o'},
+        {"ignore-regions", no_argument, NULL, 'R'}, {"after-restart", required_argument, NULL, 'w'},
+        {"no-wait", no_argument, NULL, 'n'},        {"json", no_argument, NULL, 'j'},
+        {"at", required_argument, NULL, 'a'},       {"accept-loss", no_argument, NULL, 'l'},
+        {"discard", no_argument, NULL, 'x'},        {0}};
     int index = 0;
     for (int option; (option = getopt_long(argc, argv, BRANCH_OPTIONS, options, &index)) != -1;) {
         if (strchr(q->verb->options, option) == NULL) {
@@ -315,7 +313,7 @@ int command_standby(int argc, char **argv)
     }
     if (q.verb == NULL) {
         return usage_error("standby", "specify create, status, switchover, promote, lost, rejoin, "
-                                      "set, compare or drop");
+                                      "resume, set, compare or drop");
     }
     branch_command_init(&c, a, "standby");
     int code = read_options(&c, argc - 1, argv + 1, &q);

@@ -56,6 +56,12 @@ static void read_standby(struct meta_client *c, struct arena *a, struct site_sta
     }
 }
 
+bool site_is_waiting(const Sherd__V1__SiteDesc *site)
+{
+    return (site->role == ROLE(DEMOTING) || site->role == ROLE(DEMOTED)) && site->change != NULL &&
+           site->change->is_self_demoted;
+}
+
 /* The hold follows the standby's newest mark. One that was taken for a first copy or a comparison
  * stands for no mark until the standby has reported one. */
 static void read_primary(struct meta_client *c, const Sherd__V1__StandbyFeed *feed,
@@ -73,7 +79,9 @@ static void read_primary(struct meta_client *c, const Sherd__V1__StandbyFeed *fe
         /* Timestamps stand still while they are ahead of the clock. */
         s->stored_ms = feed->moved_ms < tso_wall_ms(s->stored) ? feed->moved_ms : 0;
     }
-    if (s->site->role == ROLE(DEMOTED)) {
+    if (site_is_waiting(s->site)) {
+        s->state = "waiting for the other site";
+    } else if (s->site->role == ROLE(DEMOTED)) {
         s->state = "handing over";
     } else if (s->site->role == ROLE(PRIMARY) && change->must_tell) {
         s->state = "calling the old primary";
@@ -116,6 +124,7 @@ bool site_status_read(struct meta_client *c, struct arena *a, int64_t now_ms,
                                 .percent = -1};
     if (feed != NULL) {
         site->hold_ms = feed->hold_ms;
+        site->waits_after_restart = feed->waits_after_restart;
         read_primary(c, feed, out);
     } else {
         read_standby(c, a, out);

@@ -32,6 +32,7 @@ struct site_watch {
     struct router *router;
     site_database_fn on_database;
     bool was_demoted; /* Then its ids are the other site's too. */
+    bool is_waiting;  /* site_is_waiting() */
     uint64_t promoted;
     uint64_t first_local; /* L of the first mark that this router has seen whole; or 0 */
 };
@@ -79,6 +80,7 @@ static void see_role(struct router *r, struct slice value)
     if (role == SHERD__V1__SITE_ROLE__SITE_PRIMARY && site->change != NULL) {
         r->site.watch->promoted = site->change->promoted;
     }
+    r->site.watch->is_waiting = site != NULL && site_is_waiting(site);
     if (role == r->site.role) {
         return;
     }
@@ -247,13 +249,35 @@ void site_unwatch(struct router *r)
     mem_free(r->site.watch);
 }
 
+const char *site_advice(const struct router *r)
+{
+    return r->site.watch->is_waiting
+               ? SITE_WAITING_HINT
+               : "Connect to the primary, as with target_session_attrs=read-write.";
+}
+
 struct status *site_need_writable(const struct router *r, const char *what)
 {
     if (site_is_writable(r)) {
         return NULL;
     }
-    return status_hint(status_sql(INVALID, "25006", "cannot execute %s on a standby", what),
-                       "Connect to the primary, as with target_session_attrs=read-write.");
+    const char *where =
+        r->site.watch->is_waiting
+            ? "while this site waits to hear whether the other one has been promoted"
+            : "on a standby";
+    return status_hint(status_sql(INVALID, "25006", "cannot execute %s %s", what, where), "%s",
+                       site_advice(r));
+}
+
+bool site_is_in_doubt(struct router *r)
+{
+    if (!r->shared->is_asking_other_site || r->is_closing) {
+        return false;
+    }
+    SCOPED_ARENA(a);
+    struct site_status s;
+    return site_status_read(r->meta, a, 0, &s) && s.site->waits_after_restart &&
+           !s.site->change->must_tell;
 }
 
 /* This node may be unable to ask, as when it lacks the other site's CA. So WAIT_MS has to outlast the gap
@@ -264,7 +288,11 @@ bool router_delays_logins(struct router *r)
     int64_t started_ms = r->started_us / 1000;
     int64_t up_ms = loop_wall_ms(r->loop) - started_ms;
     bool awaits_answer = up_ms < ANSWER_MS && r->shared->is_asking_other_site;
+    bool is_in_doubt = site_is_in_doubt(r);
     meta_catch_up(r->meta); /* The first loop stores a demotion before it clears that flag. */
+    if (is_in_doubt) {
+        return site_is_writable(r);
+    }
     if (up_ms < 0 || up_ms >= WAIT_MS || !site_is_writable(r) || r->is_closing) {
         return false;
     }

@@ -661,7 +661,8 @@
       C(role, TEXT) C(state, TEXT) C(lag, INTERVAL) C(stored, TIMESTAMPTZ) C(stored_ts, INT8) \
       C(visible, TIMESTAMPTZ) C(visible_ts, INT8) C(percent, INT4) C(last_contact, TIMESTAMPTZ) \
       C(connection, TEXT) C(delay, INTERVAL) C(hold, INTERVAL) C(promotions, INT8) \
-      C(kept, TIMESTAMPTZ) C(kept_ts, INT8) C(error, TEXT) C(is_stuck, BOOL) C(slots, TEXT)) \
+      C(kept, TIMESTAMPTZ) C(kept_ts, INT8) C(error, TEXT) C(is_stuck, BOOL) C(slots, TEXT) \
+      C(after_restart, TEXT)) \
     T(pg_catalog, sherd_backups, 13932, 'v', sherd_backups, \
       C(archive, TEXT) C(kind, TEXT) C(from_time, TIMESTAMPTZ) C(to_time, TIMESTAMPTZ) \
       C(from_ts, INT8) C(to_ts, INT8) C(manifest, TEXT)) \

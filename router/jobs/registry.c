@@ -4,6 +4,7 @@
 #include "base/failpoint.h"
 #include "base/mem.h"
 #include "base/scoped.h"
+#include "catalog/site.h"
 #include "metadata/jobs.h"
 #include "router/suspects.h"
 #include "txn/tenant_share.h"
@@ -161,11 +162,11 @@ struct status *registry_cancel(struct fiber *f, struct router *r, uint64_t id, b
 /* ---- on the loop that runs the job ---- */
 
 /* These would change what a standby takes from its primary, or keep a slot that the primary needs. */
-static bool belongs_to_other_site(const struct router *r, enum job_kind_id kind)
+static bool belongs_to_other_site(struct router *r, enum job_kind_id kind)
 {
-    return r->site.role != 0 &&
-           (kind == JOB_CRON || kind == JOB_TTL || kind == JOB_RECONCILE || kind == JOB_VECTOR ||
-            kind == JOB_SUBSCRIPTION || kind == JOB_EXPIRY);
+    return (kind == JOB_CRON || kind == JOB_TTL || kind == JOB_RECONCILE || kind == JOB_VECTOR ||
+            kind == JOB_SUBSCRIPTION || kind == JOB_EXPIRY) &&
+           (site_is_in_doubt(r) || r->site.role != 0);
 }
 
 static void stop_if_asked(struct active_job *job)

@@ -4,6 +4,7 @@
 #include "identity.h"
 #include "session_internal.h"
 
+#include "catalog/site.h"
 #include "schema/schema_txn.h"
 
 /* A session knows its role and its new objects by ids, which the primary may have given to others. */
@@ -39,7 +40,7 @@ void sessions_end_at_demotion(struct router *r)
             session_end(s, status_hint(status_sql(UNAVAILABLE, "57P01",
                                                   "terminating connection because this site is "
                                                   "being demoted"),
-                                       "Connect to the other site."));
+                                       "%s", site_advice(r)));
         }
     }
 }

@@ -8,6 +8,7 @@
 #include "duties.h"
 #include "feed_rows.h"
 #include "link.h"
+#include "orders.h"
 #include "run.h"
 
 #include "base/buggify.h"
@@ -53,6 +54,7 @@ void feed_put(struct ddl *d, const Sherd__V1__SiteDesc *site, uint64_t ts, uint6
     feed.pair_id = site->pair_id;
     feed.promotions = site->promotions;
     feed.hold_ms = hold_ms_or_default(site->hold_ms);
+    feed.waits_after_restart = site->waits_after_restart;
     feed.moved_ms = loop_wall_ms(d->router->loop);
     put_record(d, &feed, ts);
 }
@@ -211,6 +213,7 @@ static struct status *attach(struct ddl *d, struct arena *a, const Sherd__V1__Si
     feed.hold_ms = hold_ms_or_default(q->attach->hold_ms);
     feed.epoch = x->epoch = old != NULL ? old->epoch : 0;
     feed.confirmed = old != NULL ? old->confirmed : 0;
+    feed.waits_after_restart = old != NULL && old->waits_after_restart;
     feed.connection = old != NULL ? old->connection : feed.connection;
     feed.moved_ms = loop_wall_ms(d->router->loop);
     uint64_t ts = hold_of(d);
@@ -286,6 +289,8 @@ static struct status *poll(struct ddl *d, struct arena *a, const Sherd__V1__Stan
     TRY(meta_timestamp(d->f, meta, &x.reply->now));
     /* M5: the standby reads no moment before it is stored here, so every older copy is recognized. */
     feed->confirmed = max_u64(feed->confirmed, x.reply->now);
+    feed->waits_after_restart = q->waits_after_restart && site_can_wait(d->router);
+    TRY(site_hear_poll(d));
     TRY(move_hold(d, q, feed));
     x.reply->confirmed = feed->confirmed;
     shard_map_scan(meta, slice_str(""), slice_str(""), hash_border, &x);

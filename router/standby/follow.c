@@ -292,6 +292,7 @@ static struct status *poll_primary(struct fiber *f, struct rounds *x)
         poll.borders_hash = get_u64(borders.data);
     }
     poll.hold_ms = x->run->site->hold_ms;
+    poll.waits_after_restart = x->run->site->waits_after_restart;
     q.poll = &poll;
     TRY(rounds_call(f, x, &x->links[0], &q, a, &reply));
     TRY(need_answer(reply->polled));

@@ -13,6 +13,7 @@
 
 #include "base/check.h"
 #include "base/log.h"
+#include "catalog/site.h"
 #include "ddl/copy/copy_job.h"
 #include "metadata/bases.h"
 #include "metadata/site_status.h"
@@ -26,6 +27,7 @@ enum {
     ANSWER_PATIENCE_MS = 10000,
     DEMOTION_PATIENCE_MS = 8000, /* less than that, so that the caller hears why */
     JOBS_PATIENCE_MS = 3000,     /* for short schema changes to end */
+    WAIT_VERSION = 12,           /* the cluster version that brings M14 */
 };
 
 bool site_lost_nothing(const Sherd__V1__SiteChange *change)
@@ -182,6 +184,7 @@ static void learn_settings(Sherd__V1__SiteDesc *site, const Sherd__V1__SiteDesc 
     }
     site->delay_ms = other->delay_ms;
     site->hold_ms = other->hold_ms;
+    site->waits_after_restart = other->waits_after_restart;
 }
 
 static void begin_demotion(Sherd__V1__SiteDesc *site)
@@ -192,6 +195,32 @@ static void begin_demotion(Sherd__V1__SiteDesc *site)
     site->change->must_tell = false;
     site->change->stage = STAGE(NONE);
     site->change->error = NULL;
+}
+
+bool site_can_wait(struct router *r)
+{
+    return meta_version(r->meta)->now >= WAIT_VERSION;
+}
+
+void site_end_wait(struct ddl *d, Sherd__V1__SiteDesc *site)
+{
+    ASSERT(site_is_waiting(site));
+    site->role = ROLE(PROMOTING);
+    site->change->stage = STAGE(RESUME);
+    site->change->error = NULL;
+    site_put(d, site, true);
+}
+
+struct status *site_hear_poll(struct ddl *d)
+{
+    Sherd__V1__SiteDesc *site = NULL;
+    if (d->router->site.role != ROLE(PRIMARY)) {
+        TRY(site_read(d, &site));
+    }
+    if (site != NULL && site_is_waiting(site)) {
+        site_end_wait(d, site);
+    }
+    return NULL;
 }
 
 /* The statement of a schema change, a restore, a move or an unscheduled backup that is under way; or NULL. */
@@ -262,6 +291,7 @@ static struct status *demote(struct ddl *d, Sherd__V1__SiteDesc *site,
     if (is_writer(site)) {
         begin_demotion(site);
     }
+    site->change->is_self_demoted = false; /* From now on only the standby ends the demotion. */
     site->change->attempt = other->change->attempt;
     learn_settings(site, other);
     site_put(d, site, site->role == ROLE(DEMOTING));
@@ -313,9 +343,14 @@ struct status *order_yield(struct ddl *d, Sherd__V1__SiteDesc *site,
         return NULL;
     }
     /* A promotion without loss rests on a demotion, which the operator has ended since. */
-    if (is_writer(site) && change->accepts_loss && !other->change->is_lossy) {
+    bool is_waiting = site_is_waiting(site);
+    if ((is_writer(site) || is_waiting) && change->accepts_loss && !other->change->is_lossy) {
         site_overrule(site, other);
-        site_put(d, site, true);
+        if (is_waiting) {
+            site_end_wait(d, site);
+        } else {
+            site_put(d, site, true);
+        }
         return NULL;
     }
     if (is_writer(site)) {
@@ -330,6 +365,8 @@ struct status *order_yield(struct ddl *d, Sherd__V1__SiteDesc *site,
     change->is_lossy = other->change->is_lossy;
     change->first_object_id = other->change->first_object_id;
     change->is_replaced = true;
+    change->is_self_demoted = false;
+    change->error = is_waiting ? NULL : change->error;
     change->attempt = 0;
     learn_settings(site, other);
     Sherd__V1__StandbyFeed *feed = NULL;
@@ -436,7 +473,7 @@ struct status *roles_answer(struct fiber *f, struct router *r, struct arena *a,
     return st;
 }
 
-/* ---- asking at a start (M12) ---- */
+/* ---- asking at a start (M12, M14) ---- */
 
 struct status *order_introduce(struct fiber *f, const struct site_run *run)
 {
@@ -447,32 +484,57 @@ struct status *order_introduce(struct fiber *f, const struct site_run *run)
     return order_send(&d, &site, ORDER(ASK), &other);
 }
 
+/* Whether the other site is no primary, and will not become one without the operator. */
+static bool is_behind(const Sherd__V1__SiteDesc *other, const Sherd__V1__SiteDesc *site)
+{
+    if (other->promotions != site->promotions) {
+        return other->promotions < site->promotions;
+    }
+    return other->role != ROLE(PRIMARY) && other->role != ROLE(PROMOTING) &&
+           !site_is_waiting(other);
+}
+
+struct status *order_ask_if_replaced(struct ddl *d, Sherd__V1__SiteDesc *site)
+{
+    Sherd__V1__StandbyFeed *feed = NULL;
+    Sherd__V1__SiteDesc *other = NULL;
+    Sherd__V1__SiteDesc dialed = *site;
+    TRY(feed_read(d, &feed));
+    if (feed != NULL && dialed.connection[0] == '\0') {
+        dialed.connection = feed->connection;
+    }
+    if (dialed.connection[0] == '\0') {
+        return REFUSE("the standby has not told its address");
+    }
+    TRY(order_send(d, &dialed, ORDER(ASK), &other));
+    if (other->role == ROLE(PRIMARY) && other->promotions > site->promotions) {
+        if (!other->change->must_tell) { /* This site has yielded before, and has forgotten it. */
+            other->change->promoted = 0;
+            other->change->is_lossy = true;
+        }
+        site->connection = dialed.connection;
+        TRY(order_yield(d, site, other));
+    } else if (!is_behind(other, site)) {
+        return REFUSE("the other site has been promoted too, or is changing its role");
+    } else if (site_is_waiting(site)) {
+        site_end_wait(d, site);
+    }
+    return d->change.txn.n_puts > 0 ? ddl_commit(d) : NULL;
+}
+
 static struct status *yield_if_replaced(struct fiber *f, struct router *r)
 {
     SCOPED_CHANGE(d, f, r);
     Sherd__V1__StandbyFeed *feed = NULL;
     Sherd__V1__SiteDesc *site = NULL;
-    Sherd__V1__SiteDesc *other = NULL;
     TRY(feed_read(&d, &feed));
     if (feed == NULL) {
         return NULL;
     }
     TRY(read_own(&d, feed->pair_id, &site));
     ASSERT(site != NULL);
-    site->connection = site->connection[0] != '\0' ? site->connection : feed->connection;
-    if (site->role != ROLE(PRIMARY) || site->connection[0] == '\0') {
-        return NULL;
-    }
-    TRY(order_send(&d, site, ORDER(ASK), &other));
-    if (other->role != ROLE(PRIMARY) || other->promotions <= site->promotions) {
-        return NULL;
-    }
-    if (!other->change->must_tell) { /* This site has yielded before, and has forgotten it. */
-        other->change->promoted = 0;
-        other->change->is_lossy = true;
-    }
-    TRY(order_yield(&d, site, other));
-    return ddl_commit(&d);
+    bool has_address = site->connection[0] != '\0' || feed->connection[0] != '\0';
+    return site->role == ROLE(PRIMARY) && has_address ? order_ask_if_replaced(&d, site) : NULL;
 }
 
 static int64_t last_poll_ms(struct router *r)
@@ -493,9 +555,8 @@ static struct status *await_call(struct fiber *f, struct router *r)
     return NULL;
 }
 
-static void ask_other(struct fiber *f, void *arg)
+static void ask_once(struct fiber *f, struct router *r)
 {
-    struct router *r = arg;
     struct status *st = NULL;
     do {
         status_free(st);
@@ -507,6 +568,73 @@ static void ask_other(struct fiber *f, void *arg)
         status_free(await_call(f, r)); /* A cancel ends only the wait. */
     }
     status_free(st);
+}
+
+/* M14: what a node that has started knows of the other site. */
+struct doubt {
+    uint64_t ask_until_ns;
+    bool has_read_feed;
+    uint64_t confirmed; /* as the feed had it first; each poll raises it */
+};
+
+/* Succeeds once the standby has polled or answered, or the site is read-only. */
+static struct status *settle_doubt(struct fiber *f, struct router *r, struct doubt *x)
+{
+    SCOPED_CHANGE(d, f, r);
+    Sherd__V1__StandbyFeed *feed = NULL;
+    Sherd__V1__SiteDesc *site = NULL;
+    TRY(feed_read(&d, &feed));
+    if (feed == NULL || (x->has_read_feed && feed->confirmed != x->confirmed)) {
+        return NULL;
+    }
+    x->has_read_feed = true;
+    x->confirmed = feed->confirmed;
+    TRY(read_own(&d, feed->pair_id, &site));
+    ASSERT(site != NULL);
+    if (site->role != ROLE(PRIMARY)) {
+        return site->role == ROLE(PROMOTING) ? REFUSE("this site is becoming the primary") : NULL;
+    }
+    if (loop_clock_ns(r->loop) < x->ask_until_ns) {
+        uint64_t deadline = fiber_set_deadline(f, x->ask_until_ns);
+        struct status *st = order_ask_if_replaced(&d, site);
+        fiber_set_deadline(f, deadline);
+        return st;
+    }
+    begin_demotion(site);
+    site->change->is_self_demoted = true;
+    site_put(&d, site, true);
+    TRY(ddl_commit(&d));
+    LOGW("standby", "this site is read-only until it hears whether the other site has been "
+                    "promoted. " SITE_WAITING_HINT);
+    return NULL;
+}
+
+static void ask_or_demote(struct fiber *f, struct router *r)
+{
+    enum { ASK_MS = 10000, PAUSE_MS = 500 };
+    struct doubt x = {.ask_until_ns = loop_clock_ns(r->loop) + ms_to_ns(ASK_MS)};
+    for (bool has_told = false; site_is_in_doubt(r); has_told = true) {
+        struct status *st = settle_doubt(f, r, &x);
+        if (st == NULL) {
+            return;
+        }
+        LOG_AT("standby", has_told ? LOG_DEBUG : LOG_WARN,
+               "logins wait to hear whether the other site has been promoted: %s", st->message);
+        status_free(st);
+        if (status_consume(fiber_sleep(f, ms_to_ns(PAUSE_MS)))) {
+            return; /* The node stops. */
+        }
+    }
+}
+
+static void ask_other(struct fiber *f, void *arg)
+{
+    struct router *r = arg;
+    if (site_is_in_doubt(r)) {
+        ask_or_demote(f, r);
+    } else {
+        ask_once(f, r);
+    }
     r->shared->is_asking_other_site = false;
 }
 

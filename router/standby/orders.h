@@ -34,6 +34,15 @@ struct status *order_yield(struct ddl *d, Sherd__V1__SiteDesc *site,
                            const Sherd__V1__SiteDesc *other) STATUS_MUST_CHECK;
 /* M12: changes the record so that the site which has made this promotion is told to yield in turn. */
 void site_overrule(Sherd__V1__SiteDesc *site, const Sherd__V1__SiteDesc *promoted);
+/* M14: whether all nodes know the option after_restart. */
+bool site_can_wait(struct router *r);
+/* M14: adds to d's change that a waiting site accepts writes again. */
+void site_end_wait(struct ddl *d, Sherd__V1__SiteDesc *site);
+/* M14: the same if the site is waiting, because only a standby polls. */
+struct status *site_hear_poll(struct ddl *d) STATUS_MUST_CHECK;
+/* Asks whether the other site has replaced this one, and stores the yield or the end of a wait. It fails unless
+ * the answer decides that. */
+struct status *order_ask_if_replaced(struct ddl *d, Sherd__V1__SiteDesc *site) STATUS_MUST_CHECK;
 /* Of a replaced site: whether the new primary has all its commits. */
 bool site_lost_nothing(const Sherd__V1__SiteChange *change);
 /* Waits until the cache has any newer revision. */

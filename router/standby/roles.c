@@ -9,6 +9,8 @@
  *   PRIMARY -> DEMOTING -> DEMOTED -> REJOINING -> STANDBY
  *      ^                      |
  *      `-- PROMOTING: RESUME -'
+ *
+ * A site that has demoted itself (M14) asks the other one until it can resume or has to yield.
  */
 #include "roles.h"
 
@@ -101,7 +103,9 @@ static struct status *store(const struct step *s, Sherd__V1__SiteRole role,
     if (stage != STAGE(GIVE_UP) && !has_given_up) {
         s->change->error = NULL;
     }
-    site_put(s->d, s->site, role == ROLE(PRIMARY) ? s->change->must_tell : role != ROLE(DEMOTED));
+    bool has_work = role == ROLE(PRIMARY) ? s->change->must_tell
+                                          : role != ROLE(DEMOTED) || site_is_waiting(s->site);
+    site_put(s->d, s->site, has_work);
     TRY(ddl_commit(s->d));
     if (is_new_role) {
         audit_role(s);
@@ -266,6 +270,7 @@ static struct status *accept_writes(const struct step *s)
     /* Nodes may have kept blocks of sequences since this site was last the primary. */
     ddl_put_bytes(s->d, slice_str(META_SEQUENCE_GENERATION), key_id8(s->d, "", s->number));
     s->change->demoted = 0;
+    s->change->is_self_demoted = false;
     LOGI("standby", "this site becomes the primary");
     return store(s, ROLE(PRIMARY), STAGE(NONE));
 }
@@ -300,7 +305,8 @@ static struct status *promote(const struct step *s)
     case STAGE(SEAL):
         return seal(s);
     case STAGE(RESUME):
-        if (s->change->accepts_loss) { /* The other site may have been promoted, with its jump. */
+        /* The other site may have been promoted, with its jump. */
+        if (s->change->accepts_loss && !s->change->is_self_demoted) {
             /* Tries that fail for a silent shard are to use up no values. */
             TRY(shards_open(&s->shards, s->number));
             TRY(takeover_jump(s->d->f, s->run, 2, &first_object_id));
@@ -411,6 +417,8 @@ static struct status *step(struct fiber *f, struct site_run *run, bool *out_is_d
         TRY(demote(&s));
     } else if (role == ROLE(REJOINING)) {
         TRY(rejoin(&s));
+    } else if (site_is_waiting(s.site)) {
+        TRY(order_ask_if_replaced(&d, s.site));
     } else if (s.change->must_tell) {
         TRY(tell_other(&s));
     } else if (due_ms != 0 && due_ms <= loop_wall_ms(run->router->loop)) {

@@ -37,6 +37,7 @@ static bool is_same_run(const Sherd__V1__SiteDesc *began, const Sherd__V1__SiteD
     return now != NULL && now->incarnation == began->incarnation && now->role == began->role &&
            now->pair_id == began->pair_id && now->promotions == began->promotions &&
            now->delay_ms == began->delay_ms && now->hold_ms == began->hold_ms &&
+           now->waits_after_restart == began->waits_after_restart &&
            now->comparisons == began->comparisons &&
            strcmp(now->connection, began->connection) == 0;
 }

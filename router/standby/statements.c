@@ -46,7 +46,7 @@ struct statement {
     struct command c;
     const struct action *action;
     bool accepts_loss, discards;
-    int ignores_regions; /* -1 if it is not given */
+    int ignores_regions, waits_after_restart; /* -1 if it is not given */
     uint64_t at;
     int64_t delay_ms, hold_ms; /* -1 if it is not given */
     bool has_announced;
@@ -67,6 +67,11 @@ static struct status *wrong_role(struct ddl *d, const char *hint)
     if (!site_status_read(d->router->meta, d->a, 0, &s)) {
         return status_hint(REFUSE("this cluster has no standby, and is none"),
                            "\"sherd standby create\" makes an empty cluster a standby.");
+    }
+    if (site_is_waiting(s.site)) {
+        return status_hint(
+            REFUSE("this site waits to hear whether the other one has been promoted"),
+            SITE_WAITING_HINT);
     }
     return status_hint(REFUSE("this site has the role \"%s\"", s.role), "%s", hint);
 }
@@ -438,8 +443,43 @@ static struct status *take_back(struct ddl *d, struct statement *x, Sherd__V1__S
 
 static struct status *promote(struct ddl *d, struct statement *x, Sherd__V1__SiteDesc *site)
 {
-    return site->role == ROLE(DEMOTED) && x->at == UINT64_MAX ? take_back(d, x, site)
-                                                              : begin_promotion(d, x, site, false);
+    bool is_demoted = site->role == ROLE(DEMOTED) && !site_is_waiting(site);
+    return is_demoted && x->at == UINT64_MAX ? take_back(d, x, site)
+                                             : begin_promotion(d, x, site, false);
+}
+
+/* M14: the operator answers in place of the other site. */
+static struct status *resume(struct ddl *d, struct statement *x, Sherd__V1__SiteDesc *site)
+{
+    struct site_status s;
+    if (site_status_read(d->router->meta, d->a, 0, &s) &&
+        (site->role == ROLE(PRIMARY) || site->change->stage == STAGE(RESUME))) {
+        return NULL;
+    }
+    if (!site_is_waiting(site)) {
+        return wrong_role(d, "The command is only for a primary that waits after a restart.");
+    }
+    site_end_wait(d, site);
+    TRY(ddl_commit(d));
+    session_notice(x->session,
+                   status_hint(status_sql(INVALID, "01000", "the other site has not answered"),
+                               "If it has been promoted, the writes to this site will be lost."),
+                   "WARNING");
+    return NULL;
+}
+
+static struct status *finish_resume(struct fiber *f, struct statement *x)
+{
+    SCOPED_ARENA(a);
+    struct site_status s = {0};
+    TRY(await_role_end(f, x, a, ROLE(PROMOTING), &s));
+    if (s.site == NULL || s.site->role != ROLE(PRIMARY)) {
+        return REFUSE("this site has been demoted meanwhile");
+    }
+    status_free(
+        catalog_lease_spread(f, session_router(x->session))); /* A cancel ends only the wait. */
+    NOTICE(x, "this site is the primary");
+    return NULL;
 }
 
 /* ---- settings ---- */
@@ -449,35 +489,42 @@ static void set_options(const struct statement *x, Sherd__V1__SiteDesc *site)
     site->delay_ms = x->delay_ms >= 0 ? (uint64_t)x->delay_ms : site->delay_ms;
     site->hold_ms = x->hold_ms >= 0 ? (uint64_t)x->hold_ms : site->hold_ms;
     site->ignores_regions = x->ignores_regions >= 0 ? x->ignores_regions : site->ignores_regions;
+    if (x->waits_after_restart >= 0) {
+        site->waits_after_restart = x->waits_after_restart;
+    }
 }
 
 /* An absent standby cannot tell the primary. Its next poll brings its own setting back. */
-static struct status *set_hold_of_primary(struct ddl *d, struct statement *x,
-                                          Sherd__V1__StandbyFeed *feed)
+static struct status *set_on_primary(struct ddl *d, struct statement *x,
+                                     Sherd__V1__StandbyFeed *feed)
 {
-    if (feed->lost_reason[0] != '\0') {
+    if (x->hold_ms >= 0 && feed->lost_reason[0] != '\0') {
         return REFUSE("the hold has been given up, because %s", feed->lost_reason);
     }
-    feed->hold_ms = (uint64_t)x->hold_ms;
+    feed->hold_ms = x->hold_ms >= 0 ? (uint64_t)x->hold_ms : feed->hold_ms;
+    if (x->waits_after_restart >= 0) {
+        feed->waits_after_restart = x->waits_after_restart;
+    }
     ddl_put(d, slice_str(META_KEY_FEED), feed);
     TRY(ddl_commit(d));
-    NOTICE(x,
-           "this hold applies until the standby is in contact again, and then the standby's does");
+    NOTICE(x, "this %s applies until the standby is in contact again, and then the standby's does",
+           x->waits_after_restart < 0 ? "hold" : "setting");
     return NULL;
 }
 
 static struct status *set(struct ddl *d, struct statement *x, Sherd__V1__SiteDesc *site)
 {
     Sherd__V1__StandbyFeed *feed = NULL;
-    if (site->role == ROLE(PRIMARY) && x->hold_ms >= 0 && x->delay_ms < 0 &&
+    bool concerns_primary = x->hold_ms >= 0 || x->waits_after_restart >= 0;
+    if (site->role == ROLE(PRIMARY) && concerns_primary && x->delay_ms < 0 &&
         x->ignores_regions < 0 && x->c.url == NULL) {
         TRY(feed_read(d, &feed));
     }
     if (feed != NULL) {
-        return set_hold_of_primary(d, x, feed);
+        return set_on_primary(d, x, feed);
     }
-    bool has_times = x->delay_ms >= 0 || x->hold_ms >= 0;
-    if (site->role != ROLE(STANDBY) && (has_times || site->pair_id == 0)) {
+    bool needs_standby = x->delay_ms >= 0 || concerns_primary;
+    if (site->role != ROLE(STANDBY) && (needs_standby || site->pair_id == 0)) {
         return wrong_role(d, "Run the command on the standby.");
     }
     site->connection = x->c.url != NULL ? x->c.url : site->connection;
@@ -485,9 +532,10 @@ static struct status *set(struct ddl *d, struct statement *x, Sherd__V1__SiteDes
     site_put(d, site, site->incarnation != 0);
     TRY(ddl_commit(d));
     struct site_status s;
-    if (x->hold_ms >= 0 && site_status_read(d->router->meta, d->a, 0, &s) && s.is_stuck) {
+    if (concerns_primary && site_status_read(d->router->meta, d->a, 0, &s) && s.is_stuck) {
         struct status *st = status_sql(
-            INVALID, "01000", "the primary keeps its present hold until the standby follows again");
+            INVALID, "01000", "the primary keeps its present %s until the standby follows again",
+            x->waits_after_restart < 0 ? "hold" : "setting");
         session_notice(x->session, status_hint(st, "Run the command on the primary too."),
                        "WARNING");
     }
@@ -525,7 +573,7 @@ static struct status *rejoin(struct ddl *d, struct statement *x, Sherd__V1__Site
     if (site->role == ROLE(REJOINING) || site->role == ROLE(STANDBY)) {
         return x->c.url != NULL ? set(d, x, site) : NULL;
     }
-    if (site->role != ROLE(DEMOTED)) {
+    if (site->role != ROLE(DEMOTED) || (site_is_waiting(site) && x->c.url == NULL)) {
         return wrong_role(d, "A new primary demotes the old one as soon as it reaches it. "
                              "\"sherd standby status\" there tells why it does not.");
     }
@@ -626,14 +674,15 @@ static struct status *drop(struct ddl *d, struct statement *x, Sherd__V1__SiteDe
 /* ---- the way in ---- */
 
 static const struct action actions[] = {
-    {"create", " delay hold ignore_regions ", true, create, NULL},
+    {"create", " delay hold ignore_regions after_restart ", true, create, NULL},
     {"drop", "", false, drop, NULL},
     /* Those of ALTER STANDBY: */
-    {"set", " delay hold ignore_regions ", true, set, NULL},
+    {"set", " delay hold ignore_regions after_restart ", true, set, NULL},
     {"compare", "", false, compare, NULL},
     {"switchover", "", true, switchover, finish_promotion},
     {"promote", " at accept_loss ", false, promote, finish_promotion},
     {"rejoin", " discard ", true, rejoin, finish_rejoin},
+    {"resume", "", false, resume, finish_resume},
 };
 
 /* For an age. If this site's clock is behind, its timestamps have already followed the primary's. */
@@ -657,6 +706,12 @@ static struct status *read_option(struct statement *x, struct arena *a,
         TRY(past_moment_of(x->session, o->value, &x->at));
         x->at = o->value[0] == '-' ? by_clock_of_primary(session_router(x->session), x->at) : x->at;
         return x->at != 0 ? NULL : status_new(INVALID, "parameter \"at\" needs a time");
+    }
+    if (strcmp(o->name, "after_restart") == 0) {
+        x->waits_after_restart = strcmp(o->value, "wait") == 0;
+        return x->waits_after_restart || strcmp(o->value, "proceed") == 0
+                   ? NULL
+                   : status_new(INVALID, "parameter \"after_restart\" must be wait or proceed");
     }
     bool is_delay = strcmp(o->name, "delay") == 0;
     if (is_delay || strcmp(o->name, "hold") == 0) {
@@ -718,6 +773,11 @@ static struct status *attempt(struct fiber *f, struct statement *x)
         return status_new(DENIED, "must be superuser to run %s", x->c.tag);
     }
     TRY(version_need(meta_version(r->meta), FEATURE_STANDBY));
+    if (x->waits_after_restart > 0 && !site_can_wait(r)) {
+        return status_hint(
+            status_sql(UNSUPPORTED, "0A000", "waiting after a restart needs cluster version 12"),
+            "Finish the upgrade first: \"sherd upgrade finish\".");
+    }
     SCOPED_CHANGE(d, f, r);
     Sherd__V1__SiteDesc none = SHERD__V1__SITE_DESC__INIT;
     Sherd__V1__SiteDesc *site = NULL;
@@ -731,8 +791,12 @@ struct status *standby_statement(struct fiber *f, struct session *s, const char 
                                  struct sink *sink)
 {
     SCOPED_ARENA(a);
-    struct statement x = {
-        .session = s, .at = UINT64_MAX, .delay_ms = -1, .hold_ms = -1, .ignores_regions = -1};
+    struct statement x = {.session = s,
+                          .at = UINT64_MAX,
+                          .delay_ms = -1,
+                          .hold_ms = -1,
+                          .ignores_regions = -1,
+                          .waits_after_restart = -1};
     TRY(command_parse(a, text, &x.c));
     if (x.c.action == NULL) {
         return archive_statement(f, s, text, sink);

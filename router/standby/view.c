@@ -56,6 +56,7 @@ FILL(sherd_standby)
     put_unless_empty(&m, may_see ? s.error : "");
     put_datum(&m, datum_bool(s.is_stuck));
     put_unless_empty(&m, duties_slot_names(m.a, duties));
+    put_text(&m, s.site->waits_after_restart ? "wait" : "proceed");
     row_end(&m);
     return NULL;
 }

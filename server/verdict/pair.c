@@ -65,6 +65,12 @@ static void judge(struct diagnosis *l, const struct site_status *s, size_t archi
                       "the old primary has not heard of the promotion%s%s", colon, s->error);
     } else if (s->site->role == ROLE(PRIMARY) || s->site->role == ROLE(STANDBY)) {
         judge_lag(l, s);
+    } else if (site_is_waiting(s->site)) {
+        diagnosis_add(l, CONDITION_ROLES_CHANGING,
+                      "this site is read-only after a restart, until it hears whether the other "
+                      "site has been promoted%s%s",
+                      colon, s->error)
+            ->remedy = arena_strdup(l->arena, SITE_WAITING_HINT);
     } else if (change->is_replaced && change->promoted == 0) {
         diagnosis_add(l, CONDITION_SITE_REPLACED,
                       "the other site was promoted, and the two have no moment in common%s%s",

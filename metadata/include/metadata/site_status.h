@@ -25,6 +25,12 @@ struct site_status {
 bool site_status_read(struct meta_client *c, struct arena *a, int64_t now_ms,
                       struct site_status *out);
 
+/* M14: whether this is a primary that is read-only until the other site or the operator answers. */
+bool site_is_waiting(const Sherd__V1__SiteDesc *site);
+#define SITE_WAITING_HINT                                                                          \
+    "Restore the link between the sites. If you are sure that the other site has not been "        \
+    "promoted, run \"sherd standby resume\" on this one."
+
 /* Whether a rejoin may have undone a commit that this site made at that timestamp. */
 bool site_may_have_discarded(struct meta_client *c, uint64_t ts);
 

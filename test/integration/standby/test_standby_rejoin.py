@@ -21,9 +21,11 @@ import time
 
 import psycopg2
 
+import release
 from cluster import query
 from issuers import Key
 from server import Server, await_that, expect, expect_text
+from servers import Servers
 from site_commands import (PATIENCE_S, Load, Site, begin_job, failure, kept_by, nowhere, pair, run_chosen, same, site, start_later,
                            subscribe, writers)
 from sites import Link, one
@@ -537,14 +539,130 @@ def absent_standby(stack):
         b.kill()
 
 
+WAITING = "waiting for the other site"
+
+
+def waiting_pair(stack):
+    """The standby calls the primary through the link. The primary calls it directly."""
+    a, b = site(stack), site(stack)
+    a.sql("CREATE TABLE t (k serial)")
+    link = stack.enter_context(contextlib.closing(Link(a.ports[0])))
+    b.standby("create", f"host=127.0.0.1 port={link.port} user=sherd", "--after-restart", "wait")
+    a.becomes(after_restart="wait")
+    b.catch_up(a)
+    return a, b, link
+
+
+def restart_and_wait(a):
+    a.kill()
+    a.start()
+    first_write_is_refused(a)
+    a.becomes(role="demoted", state=WAITING)
+
+
+def wait_after_restart(stack):
+    """A replaced primary that hears nothing stays read-only, also across a restart, and yields once it can ask."""
+    a, b, link = waiting_pair(stack)
+    link.cut()
+    b.standby("promote", "--accept-loss")
+    b.nodes.stop()
+    restart_and_wait(a)
+    expect_text(failure(a.nodes.connect(), "INSERT INTO t DEFAULT VALUES"), "whether the other one has been promoted", "standby resume")
+    same(a.sql("TABLE t"), [])
+    expect_text(a.standby("status"), WAITING)
+    expect_text(a.sherd("status", code=None).stdout, "read-only after a restart", "sherd standby resume")
+    for refused in ("promote", "--accept-loss"), ("rejoin",), ("drop",):
+        expect_text(a.standby(*refused, code=1), "sherd standby resume")
+    a.kill()
+    a.start()
+    same(writers(a), 0)
+    b.start()
+    a.becomes(state="replaced")
+    expect_text(a.standby("resume", code=1), "only for a primary that waits")
+    link.mend()
+    a.standby("rejoin", "--discard")
+    a.becomes(state="following", after_restart="wait")
+    b.becomes(after_restart="wait")
+
+
+def end_of_wait(stack):
+    """The standby's answer ends the wait, and so does its poll, and the operator."""
+    a, b, link = waiting_pair(stack)
+    expect_text(b.standby("set", "--after-restart", "maybe", code=1), "wait or proceed")
+
+    def insert():
+        a.becomes(role="primary")
+        return a.sql("INSERT INTO t DEFAULT VALUES RETURNING k")[0][0]
+
+    a.kill()
+    a.start()
+    insert()
+    same(a.audited("site"), [])  # With the standby in reach, the site is never demoted.
+    link.cut()
+    b.kill()
+    restart_and_wait(a)
+    b.start()
+    insert()
+
+    a.standby("set", nowhere())
+    restart_and_wait(a)
+    link.mend()
+    insert()
+
+    b.kill()
+    restart_and_wait(a)
+    expect_text(a.standby("resume"), "has not answered", "this site is the primary")
+    expect(insert() < 1000, "the sequence has jumped")
+    a.standby("set", "--after-restart", "proceed")
+    a.kill()
+    a.start()
+    with contextlib.closing(psycopg2.connect(a.connection, connect_timeout=PATIENCE_S)) as conn:
+        query(conn, "INSERT INTO t DEFAULT VALUES; COMMIT")
+    b.start()
+    a.becomes(after_restart="wait")
+    a.standby("set", b.connection)
+    b.standby("switchover")
+    same(b.sql("SELECT count(*) FROM t"), [(5,)])
+    same((a.status()["after_restart"], b.status()["after_restart"]), ("wait", "wait"))
+
+
+def wait_of_all_nodes(stack):
+    """The restart of one node makes the others read-only too."""
+    with Servers(3) as c:
+        a, b = Site(c[1]), site(stack)
+        a.sql("CREATE TABLE t (k int)")
+        b.standby("create", a.connection, "--after-restart", "wait")
+        a.becomes(after_restart="wait")
+        b.kill()
+        c.kill(3)
+        c.start(3)
+        first_write_is_refused(Site(c[3]))
+        a.becomes(role="demoted", state=WAITING)
+        first_write_is_refused(a)
+        Site(c[2]).standby("resume")
+        for n in c:
+            Site(c[n]).sql("INSERT INTO t VALUES (1)")
+
+
+def wait_before_upgrade(stack):
+    """A node of release 0.11.0 would not wait, so the option needs a finished upgrade."""
+    server = stack.enter_context(Server())
+    new, server.binary = server.binary, release.server_of("37401b06")
+    server.start(PATIENCE_S).stop()
+    server.binary = new
+    b = Site(server.start(PATIENCE_S))
+    expect_text(b.standby("create", nowhere(), "--after-restart", "wait", code=1), "needs cluster version 12")
+
+
 def main():
     p = argparse.ArgumentParser()
     p.add_argument("--long", action="store_true")
     p.add_argument("cases", nargs="*")
     slow = [loss_in_comparison, lost_settings, late_start, readers_of_rejoin, readers_of_old_rows, low_disks, dropped_databases,
             mistake_in_outage, delayed_subscription, late_jobs, stalled_branches, dropped_subscription, lost_records, delayed_rejoin,
-            harmless_changes, absent_standby, silent_addresses, early_start, stop_while_asking, call_through_balancer]
-    return run_chosen([mistake], slow, p.parse_args())
+            harmless_changes, absent_standby, silent_addresses, early_start, stop_while_asking, call_through_balancer, end_of_wait,
+            wait_of_all_nodes, wait_before_upgrade]
+    return run_chosen([mistake, wait_after_restart], slow, p.parse_args())
 
 
 if __name__ == "__main__":
