@@ -226,7 +226,7 @@ static void switch_back(struct role_scope *scope)
 
 static void undo_and_switch_back(struct role_scope *scope)
 {
-    settings_undo_to(scope->session, authority_settings_level(scope->session->identity.authority));
+    settings_undo_to(scope->session, authority_settings_level(scope->inner));
     switch_back(scope);
 }
 
@@ -234,9 +234,10 @@ void identity_switch(struct session *s, uint32_t role, enum role_switch how,
                      struct role_scope *scope)
 {
     ASSERT(how != SWITCH_NONE);
+    struct authority outer = s->identity.authority;
     *scope = (struct role_scope){how == SWITCH_RESTRICTED ? undo_and_switch_back : switch_back, s,
-                                 s->identity.authority};
-    become(s, authority_switched(scope->outer, role, how, s->undo_count));
+                                 outer, authority_switched(outer, role, how, s->undo_count)};
+    become(s, scope->inner);
 }
 
 bool identity_is_switched(const struct session *s)

@@ -289,7 +289,8 @@ static struct status *poll(struct ddl *d, struct arena *a, const Sherd__V1__Stan
     TRY(meta_timestamp(d->f, meta, &x.reply->now));
     /* M5: the standby reads no moment before it is stored here, so every older copy is recognized. */
     feed->confirmed = max_u64(feed->confirmed, x.reply->now);
-    feed->waits_after_restart = q->waits_after_restart && site_can_wait(d->router);
+    feed->waits_after_restart = q->waits_after_restart && version_has(meta_version(d->router->meta),
+                                                                      FEATURE_WAIT_AFTER_RESTART);
     TRY(site_hear_poll(d));
     TRY(move_hold(d, q, feed));
     x.reply->confirmed = feed->confirmed;

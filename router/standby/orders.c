@@ -27,7 +27,6 @@ enum {
     ANSWER_PATIENCE_MS = 10000,
     DEMOTION_PATIENCE_MS = 8000, /* less than that, so that the caller hears why */
     JOBS_PATIENCE_MS = 3000,     /* for short schema changes to end */
-    WAIT_VERSION = 12,           /* the cluster version that brings M14 */
 };
 
 bool site_lost_nothing(const Sherd__V1__SiteChange *change)
@@ -195,11 +194,6 @@ static void begin_demotion(Sherd__V1__SiteDesc *site)
     site->change->must_tell = false;
     site->change->stage = STAGE(NONE);
     site->change->error = NULL;
-}
-
-bool site_can_wait(struct router *r)
-{
-    return meta_version(r->meta)->now >= WAIT_VERSION;
 }
 
 void site_end_wait(struct ddl *d, Sherd__V1__SiteDesc *site)

@@ -34,8 +34,6 @@ struct status *order_yield(struct ddl *d, Sherd__V1__SiteDesc *site,
                            const Sherd__V1__SiteDesc *other) STATUS_MUST_CHECK;
 /* M12: changes the record so that the site which has made this promotion is told to yield in turn. */
 void site_overrule(Sherd__V1__SiteDesc *site, const Sherd__V1__SiteDesc *promoted);
-/* M14: whether all nodes know the option after_restart. */
-bool site_can_wait(struct router *r);
 /* M14: adds to d's change that a waiting site accepts writes again. */
 void site_end_wait(struct ddl *d, Sherd__V1__SiteDesc *site);
 /* M14: the same if the site is waiting, because only a standby polls. */

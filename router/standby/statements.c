@@ -773,10 +773,8 @@ static struct status *attempt(struct fiber *f, struct statement *x)
         return status_new(DENIED, "must be superuser to run %s", x->c.tag);
     }
     TRY(version_need(meta_version(r->meta), FEATURE_STANDBY));
-    if (x->waits_after_restart > 0 && !site_can_wait(r)) {
-        return status_hint(
-            status_sql(UNSUPPORTED, "0A000", "waiting after a restart needs cluster version 12"),
-            "Finish the upgrade first: \"sherd upgrade finish\".");
+    if (x->waits_after_restart > 0) {
+        TRY(version_need(meta_version(r->meta), FEATURE_WAIT_AFTER_RESTART));
     }
     SCOPED_CHANGE(d, f, r);
     Sherd__V1__SiteDesc none = SHERD__V1__SITE_DESC__INIT;

@@ -162,6 +162,8 @@
     X(ORDERED_SEQUENCES, 12, "a sequence that is ordered across nodes")                            \
     X(SYSTEM_ROW_TYPES, 12, "the row type of a system relation")                                   \
     X(EXTENSION_TIES, 12, "DEPENDS ON EXTENSION")                                                  \
+    X(FORWARDED_ROLES, 12, "forwarding a transaction with the id of its role")                     \
+    X(WAIT_AFTER_RESTART, 12, "waiting after a restart")                                           \
     X(REPAIRS, 12, "repairing damaged files")
 
 enum version_feature {

@@ -456,10 +456,10 @@ static struct status *need_vacuum(struct actor a, const Sherd__V1__TableDesc *t)
                : acl_need_owner(a, acl_of_table(a.catalog, t));
 }
 
-static struct authority authority_in(const struct permit *p, const struct catalog *c)
+static struct authority authority_in(const struct ddl *d, const struct catalog *c,
+                                     struct authority a)
 {
-    const struct ddl *d = p->statement;
-    return authority_exempt(ddl_hooks(d)->session.resolve(d->x->env.session, c, p->by),
+    return authority_exempt(ddl_hooks(d)->session.resolve(d->x->env.session, c, a),
                             EXEMPT_SCHEMA_CHANGE);
 }
 
@@ -468,7 +468,7 @@ static struct status *permit_in(const struct permit *p, struct catalog *c)
     SCOPED_ARENA(a);
     struct exec x = *p->statement->x;
     struct ddl trial = *p->statement;
-    x.env.authority = authority_in(p, c);
+    x.env.authority = authority_in(p->statement, c, p->by);
     if (authority_is_super(x.env.authority)) {
         return NULL;
     }
@@ -531,9 +531,10 @@ static bool has_lost_on(struct actor was, struct actor is, uint32_t kind, uint32
     return has_lost;
 }
 
+/* Whose privileges on the locked tables count. In the query of a REFRESH that is the owner. */
 static struct actor actor_at(const struct ddl *d, const struct catalog *c)
 {
-    return actor_of(c, d->x->env.database_id, authority_in(d->permit, c));
+    return actor_of(c, d->x->env.database_id, authority_in(d, c, d->x->env.authority));
 }
 
 struct status *permit_locked(const struct ddl *d, uint32_t table_id)

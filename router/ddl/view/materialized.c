@@ -51,8 +51,7 @@ static struct status *fill_as_owner(struct ddl *d, const Sherd__V1__TableDesc *t
     struct authority user = env->authority;
     SCOPED_ROLE(owner);
     ddl_switch_to_owner(d, t->owner, &owner);
-    env->authority = authority_exempt(authority_of_owner(role_of_owner(d->catalog, t->owner)),
-                                      EXEMPT_SCHEMA_CHANGE);
+    env->authority = authority_exempt(owner.inner, EXEMPT_SCHEMA_CHANGE);
     env->view = t;
     struct status *st = fill_from_query(d, table_ref(d, t), sql, out_n);
     env->view = NULL;

@@ -173,7 +173,7 @@ static inline struct authority authority_resolved(struct authority a, uint32_t r
 struct role_scope {
     void (*end)(struct role_scope *scope);
     struct session *session;
-    struct authority outer;
+    struct authority outer, inner; /* The inner one looks all its privileges up in the catalog. */
 };
 
 static inline void role_scope_end(struct role_scope *scope)

@@ -176,7 +176,7 @@ static bool is_portable(struct session *s, const struct portal *own)
     const struct version *v = meta_version(s->router->meta);
     return version_has(v, FEATURE_DECLARED_LOANS) && !session_is_tied_to_node(s, own) &&
            carried_is_small(s) &&
-           (version_has(v, FEATURE_ORDERED_SEQUENCES) || !identity_has_set_role(s));
+           (version_has(v, FEATURE_FORWARDED_ROLES) || !identity_has_set_role(s));
 }
 
 /* With FORWARD_ALWAYS, a statement without a route goes to the other router with the lowest id. */
