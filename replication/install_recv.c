@@ -286,7 +286,7 @@ static struct status *replace_state(const struct target *t, struct slice ranges,
         TRY(store_delete_range(t->store, slice_make(key, key_len), slice_make(key, key_len + 1)));
     }
     TRY(put_number(t->store, slice_make(key, key_len), index));
-    TRY(store_flush(t->store));
+    TRY(store_sync_patches(t->store)); /* It flushes, and a crash brings no replaced hole back. */
     return bug_on(BUG_INSTALL_REMOVE_EARLY) ? store_stage_remove(t->store, t->group_id) : NULL;
 }
 

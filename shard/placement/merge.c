@@ -31,6 +31,7 @@
 #include "participant/piece.h"
 #include "read/leases.h"
 #include "replication/repair.h"
+#include "storage/patch.h"
 
 #include <inttypes.h>
 
@@ -139,6 +140,12 @@ static struct status *check_bases(const struct replica *r)
     return bases_fit_an_entry(r->state) ? NULL : not_now(r, "has too many bases of branches");
 }
 
+/* If the two shards were damaged on different nodes, the merged one might be whole on none. */
+static struct status *check_intact(const struct replica *r)
+{
+    return patch_is_needed(r) ? not_now(r, "has damaged rows") : NULL;
+}
+
 /* Until it has no workspace, and no other request is inside. */
 static struct status *drain(struct fiber *f, struct replica *r, struct part *p)
 {
@@ -181,6 +188,7 @@ static struct status *end(struct fiber *f, struct replica *r, struct part *p,
     if (group_lag(r->group, true) > LAG_MAX) {
         return not_now(r, "has a replica that is behind");
     }
+    TRY(check_intact(r));
     TRY(check_bases(r));
     TRY(fences_reclaim(f, p)); /* The entry of ABSORB carries all that are left. */
     TRY(part_spare(f, p, slice_make(NULL, 0), SHARD_SPARE_MS));
@@ -260,6 +268,7 @@ struct status *merge_seal(struct fiber *f, struct replica *r)
 static struct status *on_seal(struct fiber *f, struct replica *r)
 {
     TRY(bug_on(BUG_MERGE_NO_SEAL) ? NULL : merge_seal(f, r));
+    TRY(check_intact(r));
     uint64_t left = r->state->ends_into;
     if (left != 0 && server_replica(r->server, left) == NULL && !bug_on(BUG_LOCAL_MOVE_NO_GATHER)) {
         return not_now(r, "is not on the loop of its neighbour");
