@@ -452,7 +452,9 @@ static struct status *sequence_step(struct sequence_op *op, struct meta_batch *b
         if (r->look && open_ticket != 0) {
             op->owner = sequence_order_owner(op->op.server, r->sequence_id, was->holder);
             /* Without `may_hold` the node has asked the owner in vain. */
-            if (r->ordered_for != 0 && was->holder == 0 && (op->owner == 0 || !r->may_hold)) {
+            bool is_in_use = was->holder != 0 &&
+                             !sequence_order_has_expired(op->op.server, r->sequence_id, op->given_ns);
+            if (r->ordered_for != 0 && (op->owner == 0 || (!r->may_hold && !is_in_use))) {
                 sequence_order_seal(op->op.server, r->sequence_id, was->ticket, op->given_ns);
                 op->owner = 0;
             }

@@ -108,6 +108,12 @@ uint64_t sequence_order_owner(struct meta_server *s, uint64_t sequence, uint64_t
     return owner_of(s, &x, holder);
 }
 
+bool sequence_order_has_expired(const struct meta_server *s, uint64_t sequence, uint64_t given_ns)
+{
+    struct slice key = slice_make((const uint8_t *)&sequence, sizeof(sequence));
+    return loop_clock_ns(s->loop) >= users_of(s, key, given_ns).granted_ns + SEQUENCE_LEASE_NS;
+}
+
 void sequence_order_seal(struct meta_server *s, uint64_t sequence, uint64_t ticket,
                          uint64_t given_ns)
 {

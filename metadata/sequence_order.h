@@ -32,6 +32,8 @@ struct sequence_grant sequence_order_grant(struct meta_server *s,
                                            uint64_t given_ns, bool needs_rest, uint64_t *io_holder);
 /* The living node that may have unused values of the last ordered block, or 0. */
 uint64_t sequence_order_owner(struct meta_server *s, uint64_t sequence, uint64_t holder);
+/* Whether the holder can no longer draw from the last exclusive block. */
+bool sequence_order_has_expired(const struct meta_server *s, uint64_t sequence, uint64_t given_ns);
 /* A request with `ordered_for` has shown the end of this block to a client, as the last value or as the end of the
  * sequence. Its rest is then not taken back, because later values would lie below what the client has seen. */
 void sequence_order_seal(struct meta_server *s, uint64_t sequence, uint64_t ticket,

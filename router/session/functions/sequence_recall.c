@@ -47,24 +47,33 @@ struct status *sequence_look_closely(struct fiber *f, struct router *r,
     Sherd__V1__RecallRequest q = SHERD__V1__RECALL_REQUEST__INIT;
     q.sequence_id = look->sequence_id;
     q.only_shows = true;
+    bool is_silent = false;
     for (int i = 0; i < LOOKS_MAX && io_reply->holder != 0; i++) {
         struct sequence_rest rest;
         int64_t end = io_reply->first;
-        uint64_t until_ns = loop_clock_ns(r->loop) + ms_to_ns(META_SEQUENCE_LEASE_MS);
-        if (!ask_holder(f, r, io_reply->holder, &q, until_ns, &rest)) {
+        uint64_t until_ns = loop_clock_ns(r->loop) + ms_to_ns(META_SEQUENCE_LEASE_MS * 11 / 10);
+        is_silent = !ask_holder(f, r, io_reply->holder, &q, until_ns, &rest);
+        if (is_silent && look->ordered_for == 0) {
             return fiber_check(f);
         }
         if (rest.ticket != 0) {
             io_reply->first = rest.after;
             return NULL;
         }
+        uint64_t now =
+            loop_clock_ns(r->loop); /* Once the block has expired, the leader voids it. */
+        TRY(is_silent && now < until_ns ? fiber_sleep(f, until_ns - now) : NULL);
         look->may_hold = false;
         TRY(meta_sequence(f, r->meta, look, io_reply));
-        if (io_reply->first == end) {
+        if (!is_silent && io_reply->first == end) {
             return NULL;
         }
     }
-    return NULL;
+    return is_silent && io_reply->holder != 0
+               ? status_hint(status_sql(UNAVAILABLE, "57P03",
+                                        "the node that draws from the sequence does not answer"),
+                             "Read its last value again.")
+               : NULL;
 }
 
 static struct status *on_recall(struct fiber *f, struct rpc_context *ctx, const void *request,

@@ -1,6 +1,9 @@
 """Sequences over several routers: setval() on one is followed by nextval() on every other, whatever they had
 taken in advance; and no value is given twice."""
+import json
+import os
 import random
+import signal
 import sys
 import threading
 from concurrent.futures import ThreadPoolExecutor
@@ -191,6 +194,22 @@ def last_value_is_a_watermark(cluster):
             assert query(reader, "SELECT last_value, pg_sequence_last_value('marked') FROM marked") == [(last, last)], last
 
 
+def silent_holder_skips_its_block(cluster):
+    """The end of its block has been shown, so no later value may lie below that."""
+    leader = json.loads(cluster.cli("status", "-p", str(cluster.sql_port(1) + 1), "--json", check=False).stdout)["metadata_leader"]
+    node = leader % 3 + 1
+    reader, holder = cluster.connect(leader), cluster.connect(node)
+    query(holder, "CREATE SEQUENCE stalled")
+    drawn = query(holder, "SELECT max(nextval('stalled')) FROM generate_series(1, 300)")[0][0]
+    os.kill(cluster.pid(node), signal.SIGSTOP)
+    try:
+        last = query(reader, "SELECT last_value FROM stalled")[0][0]
+    finally:
+        os.kill(cluster.pid(node), signal.SIGCONT)
+    later = [query(conn, "SELECT nextval('stalled')")[0][0] for conn in (holder, reader)]
+    assert drawn <= last < min(later), (drawn, last, later)
+
+
 def old_holder_does_not_count(cluster):
     """Node 1 still has the rest of a block that ends at or beyond the present one."""
     one, two, unordered = cluster.connect(1), cluster.connect(2), cluster.connect(2)
@@ -375,6 +394,7 @@ def main():
         values_after_a_split(cluster)
         assert query(cluster.connect(1), "CREATE SEQUENCE million START 1e6; SELECT nextval('million')") == [(1000000,)]
         position_below_the_minimum(cluster.connect(1))
+        silent_holder_skips_its_block(cluster)
     print("test_sequences: ok")
 
 
