@@ -113,6 +113,14 @@ static struct status *read_log(struct inspected_log *log, enum store_log_end wor
     if (!r->exists[STORE_ORIGINAL] && !r->exists[STORE_MIRROR]) {
         return store_file_error(log->paths[STORE_ORIGINAL], ENOENT);
     }
+    if (r->end < worst && r->valid_bytes < r->mirror_bytes && r->is_damaged[STORE_MIRROR]) {
+        return status_hint(
+            status_new(CORRUPT,
+                       "damaged data in \"%s\": the record at byte %" PRIu64
+                       " is invalid, and \"%s\" does not have it",
+                       log->paths[STORE_MIRROR], r->valid_bytes, log->paths[STORE_ORIGINAL]),
+            "If you are sure that only this copy was damaged and has grown, delete it.");
+    }
     if (r->end < worst) {
         return status_new(CORRUPT,
                           "damaged data in \"%s\": the record at byte %" PRIu64

@@ -53,6 +53,7 @@ struct prefix {
 struct expected {
     uint64_t number; /* 0: there is no such log */
     bool has_copy;
+    uint64_t most_bytes; /* with the append that may be under way */
     struct prefix sides[STORE_SIDES];
 };
 
@@ -626,6 +627,8 @@ int store_mirror_log_append(struct store_mirror_log *log, struct disk_file *orig
     if (log->copy != NULL) {
         buf_put(&log->pending, data, len);
     }
+    log->expected.most_bytes = written->bytes + len;
+    publish(log, false);
     int error = disk_file_append(original, data, len);
     if (error == 0) {
         *written = (struct prefix){written->bytes + len, crc};
@@ -730,7 +733,7 @@ struct status *store_begin_mirror(struct store *s, const char *data_dir)
 }
 
 /* Returns 0, or an errno. The file may have grown since. */
-static int compare_prefix(const char *path, struct prefix wanted)
+static int compare_prefix(const char *path, struct prefix wanted, uint64_t *out_bytes)
 {
     SCOPED_BUF(part);
     struct disk_file *f = NULL;
@@ -738,6 +741,7 @@ static int compare_prefix(const char *path, struct prefix wanted)
     if (f == NULL) {
         return error;
     }
+    *out_bytes = disk_file_size(f);
     uint32_t crc = 0;
     for (uint64_t at = 0; at < wanted.bytes && error == 0; at += part.len) {
         size_t len = MIN(READ_BYTES, wanted.bytes - at);
@@ -760,6 +764,7 @@ static struct expected expected_of(struct store_mirror *m, enum store_file_kind 
     struct expected e = {.number = m->current, .has_copy = m->newest[STORE_FILE_MANIFEST].has_copy};
     pthread_mutex_unlock(&m->mutex);
     struct slice text = text_of_current(a, e.number);
+    e.most_bytes = text.len;
     e.sides[STORE_ORIGINAL] = e.sides[STORE_MIRROR] =
         (struct prefix){text.len, ldb_crc(0, text.data, text.len)};
     return e;
@@ -779,8 +784,11 @@ static struct status *scrub_log(struct store_mirror *m, enum store_file_kind kin
         kind == STORE_FILE_OTHER ? "CURRENT" : store_file_name(found->arena, kind, e.number);
     for (int side = 0; e.number != 0 && side < (e.has_copy ? STORE_SIDES : 1); side++) {
         const char *path = path_of(m, found->arena, side, name);
-        int error = compare_prefix(path, e.sides[side]);
-        if (error == 0 || expected_of(m, kind).number != e.number) { /* Its successor has begun. */
+        uint64_t bytes = 0;
+        int error = compare_prefix(path, e.sides[side], &bytes);
+        struct expected now = expected_of(m, kind);
+        error = error == 0 && bytes > now.most_bytes ? EBADMSG : error;
+        if (error == 0 || now.number != e.number) { /* Its successor has begun. */
             continue;
         }
         if (!disk_file_is_damage(error)) {

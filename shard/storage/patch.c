@@ -362,8 +362,9 @@ static struct status *still_damaged(const struct shard_server *s, uint64_t shard
                                   ", and no other replica has supplied them",
                                   shard_id, s->o.node_id),
                        "\"sherd status\" names the file. Start the nodes that are down. If no "
-                       "replica has these rows, drop their table and restore it from a backup, or "
-                       "see sherdd --salvage.");
+                       "replica has these rows, try REINDEX, which suffices if only an index is "
+                       "damaged. Otherwise drop their table and restore it from a backup, or see "
+                       "sherdd --salvage.");
 }
 
 struct status *patch_retry(struct fiber *f, struct rpc_context *ctx, const void *request,

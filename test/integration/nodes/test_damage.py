@@ -297,6 +297,8 @@ class Case:
             return name, Damage("missing", 0, None, True)
         if is_table(name):  # A table never changes, but an earlier one can take its place.
             versions = [old for other, old in site.early[node].items() if sort_of(other) == sort_of(name) and other != name]
+            if self.is_encrypted:  # A table that a repair has written again has the same content under another nonce.
+                versions = [old for old in versions if len(old) != len(data)]
         else:
             versions = [old.get(name, data) for old in (before, site.early[node])]
         older = self.rng.choice([old for old in versions if old != data] or [None])

@@ -609,7 +609,7 @@ static void a_running_store_is_repaired(void **state)
     assert_null(stores_begin_mirrors(w.top));
     scrub();
     assert_int_equal(findings(), before);
-    for (size_t kind = 0; kind <= KINDS; kind++) {
+    for (size_t kind = 0; kind <= KINDS + 1; kind++) {
         for (size_t i = 0; i < MIRRORED_NAMES; i++) {
             SCOPED_ARENA(a);
             put(KEYS, KEYS + 1, 'n', VALUE_BYTES, true);
@@ -622,6 +622,8 @@ static void a_running_store_is_repaired(void **state)
             before = findings();
             if (kind == KINDS) {
                 assert_int_equal(remove(f->path), 0);
+            } else if (kind == KINDS + 1) {
+                write_at(f->path, "r+e", f->bytes.len, slice_str("bytes that nobody has written"));
             } else if (kinds[kind] != misplace || f->bytes.len > w.header + PAGE) {
                 kinds[kind](f, kinds[kind] == misplace ? w.header + PAGE : w.header + 8);
             } else {
