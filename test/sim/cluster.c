@@ -227,6 +227,7 @@ static void heartbeats(struct fiber *f, struct cluster_node *n)
             arena_destroy(a);
             continue;
         }
+        n->stored_version = rpc_node_version(n->rpc)->now;
         if (st == NULL) {
             node_loops_heard(&n->loops, &(struct node_news){.sent_ns = sent_ns,
                                                             .is_confirmed = r->is_confirmed,
@@ -394,6 +395,7 @@ void cluster_boot(struct cluster *c, uint64_t node_id)
     struct cluster_node *n = &c->nodes[node_id];
     struct mem_disk *disk = n->disk, *log_disk = n->log_disk;
     int boots = n->boots;
+    uint32_t stored_version = n->stored_version;
     ASSERT(!n->is_up);
     stopped(n);
     struct cluster_store stores[CLUSTER_LOOPS_MAX];
@@ -405,6 +407,7 @@ void cluster_boot(struct cluster *c, uint64_t node_id)
     n->disk = disk;
     n->log_disk = log_disk;
     n->boots = boots + 1;
+    n->stored_version = stored_version;
     n->is_up = true;
     configure(n);
     const struct config *config = &n->settings.config;
@@ -447,6 +450,7 @@ void cluster_boot(struct cluster *c, uint64_t node_id)
     } else if (has_old_release(n)) {
         rpc_node_version(n->rpc)->to = 1;
     }
+    version_learn(rpc_node_version(n->rpc), n->stored_version);
     fiber_spawn(n->loop, FIBER_STACK_SMALL, boot_fiber, n);
 }
 

@@ -60,6 +60,7 @@ struct cluster_node {
     bool is_stopping;     /* see cluster_stop() */
     bool is_disk_failing; /* its next write ends the node */
     int boots;
+    uint32_t stored_version; /* the cluster version that its identity file would have */
     struct cluster_settings settings;
     uint64_t incarnation; /* of its router */
     struct loop *loop;

@@ -27,6 +27,7 @@ static void begin_anew(void *ctx)
     struct cluster *c = n->cluster;
     n->disk = mem_disk_create(rng_below(&rng, UINT32_MAX));
     n->log_disk = mem_disk_create(rng_below(&rng, UINT32_MAX));
+    n->stored_version = 0;
     memset(n->stores, 0, sizeof(n->stores));
     struct store *log = NULL;
     if (status_consume(store_mem_open(n->log_disk, "log", &log)) ||
