@@ -127,8 +127,8 @@ static bool may_repeat_default(const struct session_setting *v)
     return v->was_set && v->is_stored && !setting_needs_superuser(v->name);
 }
 
-/* SET takes a name, so a query first fails if the role has lost it. Any role can run that query,
- * also on release 0.11, whereas DO needs a privilege and a new digest would always differ there. */
+/* SET takes a name, so a query first fails if the role has lost it. It calls no function, and
+ * runs on release 0.11 too, whereas DO needs a privilege and a new digest would always differ there. */
 static void add_role_check(struct session *s, struct arena *a, const char *name,
                            Sherd__V1__SessionState *out)
 {
@@ -137,11 +137,11 @@ static void add_role_check(struct session *s, struct arena *a, const char *name,
     if (role != NULL) {
         const char *missing =
             quoted(a, arena_printf(a, "OID %u, formerly %s", role->oid, name), '"');
-        out->restore[out->n_restore++] =
-            arena_printf(a,
-                         "SELECT (CASE WHEN pg_catalog.pg_get_userbyid(%u) <> E%s THEN E%s "
-                         "END)::pg_catalog.regrole",
-                         role->oid, quoted(a, name, '\''), quoted(a, missing, '\''));
+        out->restore[out->n_restore++] = arena_printf(
+            a,
+            "SELECT (CASE WHEN '%u'::pg_catalog.regrole <> E%s::pg_catalog.regrole "
+            "THEN E%s END)::pg_catalog.regrole",
+            role->oid, quoted(a, quoted(a, name, '"'), '\''), quoted(a, missing, '\''));
     }
 }
 

@@ -440,7 +440,7 @@ def a_lost_currval_is_reported_when_it_is_missed(cluster):
 def another_role_with_the_same_name_is_refused(cluster):
     name = "\"it's \\ 100%\""
     with connect(cluster) as admin:
-        admin.rows(f"CREATE ROLE {name}")
+        admin.rows(f"CREATE ROLE {name}; REVOKE EXECUTE ON FUNCTION pg_get_userbyid FROM PUBLIC")
         for kind in "ROLE", "SESSION AUTHORIZATION":
             with connect(cluster) as db:
                 db.rows(f"SET {kind} {name}")
