@@ -5,6 +5,7 @@
  */
 #include "select.h"
 
+#include "analyze/rights.h"
 #include "analyze/strict_sql.h"
 #include "catalog/system.h"
 
@@ -32,6 +33,7 @@ static struct status *lock_tree(struct analyzer *z, const struct locking *l, str
 {
     TRY(analyze_stack_check());
     for (; r != NULL; r = r->left) {
+        rights_of_locked(z, r);
         switch (r->kind) {
         case REL_TABLE: /* of several clauses, the strongest and the least patient count */
             r->lock = r->lock > l->mode ? r->lock : l->mode;

@@ -140,6 +140,14 @@ struct rights_use *rights_of_item(struct analyzer *z, const struct nsitem *it)
     return u;
 }
 
+void rights_of_locked(struct analyzer *z, const struct rel *rows)
+{
+    const struct rights *r = z->q->rights;
+    for (struct rights_use *u = r != NULL ? r->first : NULL; u != NULL; u = u->next) {
+        u->needs |= u->view_rows == rows ? RIGHT_UPDATE : 0;
+    }
+}
+
 void rights_of_target(struct analyzer *z, const struct nsitem *it, struct dml *d)
 {
     struct rights_use *u = rights_of_item(z, it);

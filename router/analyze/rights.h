@@ -35,6 +35,7 @@ struct rights_use {
     uint32_t kind, id;                 /* for acl_of() */
     const Sherd__V1__TableDesc *table; /* or NULL */
     struct rel *rel;                   /* of a table; or NULL */
+    const struct rel *view_rows;       /* of a view; or NULL */
     struct dml *dml;                   /* that writes it; or NULL */
     uint32_t needs;                    /* on the columns that name the right, or else on any */
     int ncolumns;
@@ -66,6 +67,8 @@ struct status *rights_of_name(struct analyzer *z, uint32_t schema) STATUS_MUST_C
 bool cast_runs_code(const struct plan_env *env, const Sherd__V1__TypeDesc *t);
 /* A table, view, sequence or system relation is read through this item; NULL when nothing is noted. */
 struct rights_use *rights_of_item(struct analyzer *z, const struct nsitem *it);
+/* A locking clause reaches these rows. If they are those of a view, that needs UPDATE. */
+void rights_of_locked(struct analyzer *z, const struct rel *rows);
 /* It is the target of d, whose analysis need not be complete. */
 void rights_of_target(struct analyzer *z, const struct nsitem *it, struct dml *d);
 /* For z->rights_view, while the view's text is analyzed. */

@@ -334,7 +334,10 @@ struct status *from_view(struct analyzer *z, struct scope *sc, const PgQuery__Ra
     TRY(st);
     select_items_in_from(z, &b);
     struct nsitem *it = item_of_view(z, view, &b);
-    rights_of_item(z, it);
+    struct rights_use *use = rights_of_item(z, it);
+    if (use != NULL) {
+        use->view_rows = b.rel;
+    }
     *out = rights_barrier(z, view, b.rel);
     return source_add(z, sc, it, rv);
 }

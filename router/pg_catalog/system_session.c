@@ -14,6 +14,16 @@
 
 #include <stdlib.h>
 
+/* The name is empty if the role has been dropped. */
+static void put_user(struct row_maker *m, const char *name)
+{
+    if (name[0] != '\0') {
+        put_text(m, name);
+    } else {
+        put_null(m);
+    }
+}
+
 #define UNIX_SECONDS_2000 946684800
 
 static void put_time(struct row_maker *m, int64_t us)
@@ -138,7 +148,7 @@ FILL(pg_stat_activity)
         put_int(&m, s->pid);
         put_null(&m);
         put_oid(&m, s->role);
-        put_text(&m, s->user);
+        put_user(&m, s->user);
         put_text(&m, s->application);
         if (identity_may_watch(x->env.session, s->role)) {
             put_doings(&m, s, doings_lock(&d, s));
@@ -204,7 +214,7 @@ FILL(pg_stat_replication)
         }
         put_int(&m, s->pid);
         put_oid(&m, s->role);
-        put_text(&m, s->user);
+        put_user(&m, s->user);
         put_text(&m, s->application);
         if (identity_may_watch(x->env.session, s->role)) {
             put_sender(&m, s);

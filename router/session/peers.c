@@ -244,7 +244,9 @@ static Sherd__V1__SessionView *view_of(struct arena *a, struct session *s)
     v->database = s->database_id;
     v->role = s->identity.login;
     v->database_name = arena_strdup(a, s->database);
-    v->user = arena_strdup(a, s->user);
+    struct catalog *now = catalog_current(s->router->catalog); /* The role may have another name. */
+    v->user = arena_strdup(a, role_name(now, s->identity.login));
+    catalog_unref(now);
     v->application = arena_strndup(a, application, strnlen(application, 63));
     for (char *c = v->application; *c != '\0'; c++) { /* as PostgreSQL shows it */
         *c = (char)(*c >= ' ' && *c <= '~' ? *c : '?');

@@ -47,7 +47,7 @@ struct status *permit_column_type(struct ddl *d, type_oid type, type_oid domain)
 {
     type = domain != 0 ? domain : type;
     return !ddl_is_super(d) && type_is_user(type)
-               ? acl_need_on(ddl_actor(d), ACL_TYPE, type_user_id(type), RIGHT_USAGE)
+               ? open_object(d, ACL_TYPE, type_user_id(type), RIGHT_USAGE)
                : NULL;
 }
 

@@ -71,6 +71,21 @@ static struct status *check(struct ddl *d, const struct relation *r, uint32_t ne
     return (need & NEED_CREATE) != 0 ? permit_creation(d, relation_schema(r)) : NULL;
 }
 
+static void keep(struct ddl *d, struct opened need)
+{
+    if (d->permit != NULL) {
+        need.next = d->permit->opened;
+        d->permit->opened = ARENA_NEW(d->permit->statement->a, struct opened);
+        *d->permit->opened = need;
+    }
+}
+
+struct status *open_object(struct ddl *d, uint32_t kind, uint32_t id, uint32_t rights)
+{
+    keep(d, (struct opened){.oid = id, .need = rights, .acl_kind = kind});
+    return acl_need_on(ddl_actor(d), kind, id, rights);
+}
+
 struct status *open_found(struct ddl *d, const struct relation *r, uint32_t need)
 {
     if (need == NEED_NOTHING || d->runs_own_statement) {
@@ -82,11 +97,7 @@ struct status *open_found(struct ddl *d, const struct relation *r, uint32_t need
     if (relation_oid(r) == 0) {
         return NULL;
     }
-    if (d->permit != NULL) {
-        struct opened *o = ARENA_NEW(d->permit->statement->a, struct opened);
-        *o = (struct opened){d->permit->opened, relation_oid(r), need};
-        d->permit->opened = o;
-    }
+    keep(d, (struct opened){.oid = relation_oid(r), .need = need});
     return ddl_is_super(d) ? NULL : check(d, r, need);
 }
 
@@ -94,6 +105,12 @@ struct status *open_relation(struct ddl *d, const char *schema, const char *name
                              enum relation_kind kind, uint32_t need, struct relation *out)
 {
     *out = peek_relation(d, schema, name, kind);
+    if (relation_oid(out) != 0 && (schema == NULL || schema[0] == '\0')) {
+        keep(d, (struct opened){.oid = relation_oid(out),
+                                .need = NEED_NOTHING,
+                                .name = arena_strdup(d->a, name),
+                                .kind = kind});
+    }
     if (relation_oid(out) != 0 || need == NEED_NOTHING || d->runs_own_statement) {
         return open_found(d, out, need);
     }
@@ -101,7 +118,8 @@ struct status *open_relation(struct ddl *d, const char *schema, const char *name
     const Sherd__V1__SchemaDesc *s = schema_named(d, schema);
     struct relation other = peek_relation(d, schema, name, ANY_RELATION);
     TRY(s != NULL && relation_oid(&other) == 0 ? use_schema(d, s->id) : NULL);
-    return open_found(d, &other, need);
+    /* A sequence has no rights of tables, not even for its owner. */
+    return open_found(d, &other, other.sequence != NULL ? NEED_OWNER : need);
 }
 
 struct status *open_table(struct ddl *d, const char *schema, const char *name, uint32_t need,
@@ -143,9 +161,44 @@ struct status *opened_check(struct ddl *d, const struct opened *list)
 {
     for (const struct opened *o = list; o != NULL; o = o->next) {
         struct relation r;
-        if (relation_by_oid(d->catalog, d->x->env.database_id, o->oid, d->a, &r)) {
+        if (o->acl_kind != 0) {
+            TRY(acl_need_on(ddl_actor(d), o->acl_kind, o->oid, o->need));
+        } else if (o->need != NEED_NOTHING &&
+                   relation_by_oid(d->catalog, d->x->env.database_id, o->oid, d->a, &r)) {
             TRY(check(d, &r, o->need));
         }
+    }
+    return NULL;
+}
+
+static bool is_in_schema(const struct catalog *c, uint32_t schema, const struct opened *o)
+{
+    bool is = false;
+    for (enum relation_kind k = A_TABLE_OR_VIEW; k <= AN_INDEX; k++) {
+        is |= (o->kind == ANY_RELATION || o->kind == k) &&
+              find_in_schema(c, schema, slice_str(o->name), k, &(struct relation){0});
+    }
+    return is;
+}
+
+struct status *opened_check_names(const struct ddl *d, uint32_t table_id)
+{
+    const struct plan_env *env = &d->x->env;
+    SCOPED_CATALOG(now, d->router);
+    for (struct opened *o = d->permit->opened; o != NULL; o = o->next) {
+        struct relation r;
+        if (o->name == NULL || !relation_by_oid(d->catalog, env->database_id, o->oid, d->a, &r) ||
+            r.table == NULL || r.table->id != table_id) {
+            continue;
+        }
+        for (int i = 0; i < env->search_path_count && env->search_path[i] != r.table->schema_id;
+             i++) {
+            if (is_in_schema(now, env->search_path[i], o) &&
+                !is_in_schema(d->permit->at_start, env->search_path[i], o)) {
+                return status_new(CONFLICT, "\"%s\" has come to mean another relation", o->name);
+            }
+        }
+        o->name = NULL;
     }
     return NULL;
 }

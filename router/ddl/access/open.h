@@ -39,6 +39,9 @@ struct status *find_table(struct ddl *d, const char *schema, const char *name, u
                           bool missing_ok, const Sherd__V1__TableDesc **out) STATUS_MUST_CHECK;
 /* Checks and keeps the need on a relation that the statement has found otherwise. */
 struct status *open_found(struct ddl *d, const struct relation *r, uint32_t need) STATUS_MUST_CHECK;
+/* The same for one of the rights on an object that is no relation. `kind` is an ACL_ constant. */
+struct status *open_object(struct ddl *d, uint32_t kind, uint32_t id,
+                           uint32_t rights) STATUS_MUST_CHECK;
 /* Without a check, for a message or a lock mode. */
 struct relation peek_relation(const struct ddl *d, const char *schema, const char *name,
                               enum relation_kind kind);
@@ -52,8 +55,14 @@ static inline const Sherd__V1__TableDesc *peek_table(const struct ddl *d, const 
 struct opened {
     struct opened *next;
     uint32_t oid, need;
+    uint32_t acl_kind; /* 0 for a relation */
+    const char *name;  /* if the search path has led to it, and it is not locked yet; else NULL */
+    enum relation_kind kind;
 };
-/* Whether d's role has the needs in d's catalog. Relations that it lacks pass. */
+/* Whether d's role has the needs in d's catalog. Objects that it lacks pass. */
 struct status *opened_check(struct ddl *d, const struct opened *list) STATUS_MUST_CHECK;
+/* For a table that has just been locked: CONFLICT if another session has meanwhile put a relation with
+ * the name by which it was opened into an earlier schema of the search path. */
+struct status *opened_check_names(const struct ddl *d, uint32_t table_id) STATUS_MUST_CHECK;
 
 #endif

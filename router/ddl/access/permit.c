@@ -35,10 +35,7 @@ struct status *permit_creation(struct ddl *d, uint32_t schema)
 {
     struct actor a = ddl_actor(d);
     if (schema != d->x->env.temp_schema) {
-        if (d->permit != NULL) {
-            d->permit->creates_in = schema;
-        }
-        return acl_need_on(a, ACL_SCHEMA, schema, RIGHT_CREATE);
+        return open_object(d, ACL_SCHEMA, schema, RIGHT_CREATE);
     }
     struct acl_object db = acl_of(a.catalog, 0, ACL_DATABASE, a.database);
     return status_consume(acl_need(a, db, RIGHT_TEMPORARY))
@@ -477,7 +474,6 @@ static struct status *permit_in(const struct permit *p, struct catalog *c)
     trial.permit = NULL;
     trial.catalog = x.env.catalog = c;
     ddl_change_init(&trial);
-    TRY(acl_need_on(ddl_actor(&trial), ACL_SCHEMA, p->creates_in, RIGHT_CREATE));
     TRY(need_vacuum(ddl_actor(&trial), catalog_table_by_id(c, p->vacuumed)));
     TRY(opened_check(&trial, p->opened));
     return permit_statement(&trial, p->node);
@@ -540,8 +536,11 @@ static struct actor actor_at(const struct ddl *d, const struct catalog *c)
 struct status *permit_locked(const struct ddl *d, uint32_t table_id)
 {
     const struct permit *p = d->permit;
-    if (!can_lose(p) ||
-        d != p->statement) { /* A step with its own transaction cannot start over. */
+    if (p == NULL || d != p->statement) { /* A step with its own transaction cannot start over. */
+        return NULL;
+    }
+    TRY(opened_check_names(d, table_id));
+    if (!can_lose(p)) {
         return NULL;
     }
     SCOPED_CATALOG(now, d->router);

@@ -14,9 +14,8 @@ struct permit {
     const PgQuery__Node *node;
     struct catalog *at_start; /* the committed catalog */
     struct authority by;
-    struct opened *opened; /* its needs on relations */
+    struct opened *opened; /* its needs */
     bool must_open;        /* It has left its check to open.h, which has not made it yet. */
-    uint32_t creates_in;   /* the schema of its latest new object; or 0 */
     uint32_t vacuumed;     /* the table that VACUUM or ANALYZE works on; or 0 */
 };
 

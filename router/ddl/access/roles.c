@@ -3,7 +3,7 @@
 #include "login_source.h"
 
 #include "base/tls.h"
-#include "catalog/scram.h"
+#include "catalog/passwords/scram.h"
 #include "ddl/publication/publication.h"
 #include "ddl/trigger/event_trigger.h"
 #include "ddl/type/type.h"

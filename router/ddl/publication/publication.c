@@ -162,7 +162,7 @@ struct status *ddl_create_publication(struct ddl *d, const PgQuery__CreatePublic
 {
     Sherd__V1__PublicationDesc p = SHERD__V1__PUBLICATION_DESC__INIT;
     TRY(version_need(meta_version(d->router->meta), FEATURE_CHANGE_STREAMS));
-    TRY(acl_need_on(ddl_actor(d), ACL_DATABASE, d->x->env.database_id, RIGHT_CREATE));
+    TRY(open_object(d, ACL_DATABASE, d->x->env.database_id, RIGHT_CREATE));
     if (s->for_all_tables && !actor_is_super(ddl_actor(d))) {
         return status_sql(DENIED, "42501",
                           "must be superuser to create FOR ALL TABLES publication");

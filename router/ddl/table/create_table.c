@@ -1,6 +1,7 @@
 /* CREATE TABLE: columns and constraints. The primary key is index 1. */
 #include "constraints.h"
 #include "ddl/access/access.h"
+#include "ddl/access/permit.h"
 #include "ddl/ddl.h"
 #include "ddl/literals.h"
 #include "ddl/package/members.h"
@@ -387,8 +388,9 @@ static struct status *foreign_key(struct ddl *d, Sherd__V1__TableDesc *t,
     Sherd__V1__ConstraintDesc k = SHERD__V1__CONSTRAINT_DESC__INIT;
     TRY(tuning_may_refer(d, t, ref));
     TRY(find_referenced_key(d, ref, c, &k));
-    TRY(ref->id == t->id && (is_self || schema_is_new(d->schema, t->id)) ? NULL
-                                                                         : may_refer(d, ref, &k));
+    bool is_being_created = ref->id == t->id && d->permit != NULL &&
+                            d->permit->node->node_case == PG_QUERY__NODE__NODE_CREATE_STMT;
+    TRY(is_being_created ? NULL : may_refer(d, ref, &k));
     size_t n = c->n_fk_attrs;
     k.ordinals = ARENA_ARRAY(d->a, uint32_t, n + 1);
     k.n_ordinals = n;

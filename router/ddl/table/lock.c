@@ -5,6 +5,7 @@
  * (table_users.h). The stronger modes are requests in the lock queue (schema_txn.h).
  */
 #include "ddl/access/permit.h"
+#include "analyze/rights.h"
 #include "ddl/ddl.h"
 
 #include "catalog/inherit.h"
@@ -248,9 +249,10 @@ struct status *ddl_use_tables(struct ddl *d, const Sherd__V1__TableDesc *const *
 
 /* ---- LOCK TABLE ---- */
 
-/* The tables that a view reads are locked with it. */
+/* The tables that a view reads are locked with it. Whoever reads them needs one of the rights. */
 static struct status *tables_of_view(struct ddl *d, const Sherd__V1__TableDesc *view,
-                                     const Sherd__V1__TableDesc **out, int cap, int *count)
+                                     uint32_t rights, const Sherd__V1__TableDesc **out, int cap,
+                                     int *count)
 {
     struct parsed *p;
     struct plan *plan = NULL;
@@ -258,9 +260,19 @@ static struct status *tables_of_view(struct ddl *d, const Sherd__V1__TableDesc *
                   slice_str(arena_printf(d->a, "SELECT * FROM %s",
                                          qualified(d, view->schema_id, view->name))),
                   &p));
-    struct status *st = plan_statement(d->f, &d->x->env, p, 0, NULL, 0, &plan);
+    struct plan_env env = d->x->env;
+    env.authority = authority_without_exemptions(env.authority);
+    env.refuses_policies = false;
+    struct status *st = plan_statement(d->f, &env, p, 0, NULL, 0, &plan);
     parsed_free(p);
     TRY(st);
+    const struct rights *uses = ddl_is_super(d) ? NULL : plan_rights(plan);
+    for (const struct rights_use *u = uses != NULL ? uses->first : NULL; u != NULL && st == NULL;
+         u = u->next) {
+        if (u->table != NULL && u->as.policy_of == NULL) {
+            st = acl_need_on(actor_of(d->catalog, env.database_id, u->as.by), ACL_TABLE, u->id, rights);
+        }
+    }
     const struct plan_dep *deps;
     int n = plan_deps(plan, &deps);
     for (int i = 0; i < n && *count < cap; i++) {
@@ -270,7 +282,7 @@ static struct status *tables_of_view(struct ddl *d, const Sherd__V1__TableDesc *
         }
     }
     plan_unref(plan);
-    return NULL;
+    return st;
 }
 
 static struct status *refuse_relation(struct ddl *d, const PgQuery__RangeVar *rv)
@@ -311,7 +323,7 @@ struct status *ddl_lock(struct ddl *d, const PgQuery__LockStmt *s)
             continue; /* a system relation: nobody changes it */
         }
         if (table_has_view(tables[0])) {
-            TRY(tables_of_view(d, tables[0], tables, 256, &n));
+            TRY(tables_of_view(d, tables[0], rights_to_lock(s->mode), tables, 256, &n));
         } else if (rv->inh) {
             tables = table_and_below(d->catalog, d->a, tables[0], &n);
         }

@@ -134,6 +134,7 @@ struct status *typed_follow(struct ddl *d, const Sherd__V1__TypeDesc *type,
                            type->name),
                 "Use ALTER ... CASCADE to alter the typed tables too.");
         }
+        TRY(open_found(d, &(struct relation){.table = t}, NEED_OWNER));
         TRY(c != NULL ? partition_command(d, t, c, false) : rename_in_table(d, t, rename));
     }
     return NULL;

@@ -233,7 +233,7 @@ static struct status *routine_without_inputs(struct ddl *d, struct type_ref name
             return status_sql(NOT_FOUND, "3F000", "schema \"%s\" does not exist", name.schema);
         }
         if (schema->id != d->x->env.temp_schema) {
-            TRY(acl_need_on(ddl_actor(d), ACL_SCHEMA, schema->id, RIGHT_USAGE));
+            TRY(open_object(d, ACL_SCHEMA, schema->id, RIGHT_USAGE));
         }
     } else if (name.schema != NULL) {
         return NULL;
@@ -262,7 +262,7 @@ struct status *trigger_function_find(struct ddl *d, PgQuery__Node *const *names,
         TRY(routine_without_inputs(d, name, &routine));
     }
     if (routine != NULL) {
-        TRY(acl_need_on(ddl_actor(d), ACL_FUNCTION, routine->id, RIGHT_EXECUTE));
+        TRY(open_object(d, ACL_FUNCTION, routine->id, RIGHT_EXECUTE));
         routine_note_use(d, routine->id);
         returned = routine->result_type;
         *out_id = routine->id;

@@ -234,6 +234,8 @@ def taken_login_name(c, db):
         query(db, f"CREATE ROLE {name} LOGIN PASSWORD '{name}'")
         session = c.login(2, name)
         query(db, f"{change}; CREATE ROLE {{0}}".format(name))
+        shown = query(db, f"SELECT usename FROM pg_stat_activity WHERE pid = {session.get_backend_pid()}")
+        expect(shown == [(f"was_{name}" if n else None,)], shown)
         if n == 0:
             fails("lost its role", query, session, "SELECT session_user")
         fails("permission denied", query, session, f"SET SESSION AUTHORIZATION {name}")

@@ -233,6 +233,28 @@ SELECT * FROM acc_s.hid
 DELETE FROM acc_s.hid
 DISCARD ALL
 SELECT current_user
+-- Locks through views, and typed tables.
+CREATE ROLE lck_own; CREATE ROLE lck_other; CREATE SCHEMA lck; GRANT ALL ON SCHEMA lck TO PUBLIC
+SET ROLE lck_other
+CREATE TYPE lck.pair AS (a int, b int); CREATE SEQUENCE lck.q
+TRUNCATE lck.q
+SET ROLE lck_own
+CREATE TABLE lck.t (id int PRIMARY KEY); CREATE TABLE lck.typed OF lck.pair; CREATE VIEW lck.v AS TABLE lck.t
+CREATE VIEW lck.open AS TABLE lck.t; CREATE VIEW lck.locking AS SELECT * FROM lck.t FOR UPDATE
+GRANT SELECT ON lck.v, lck.locking TO lck_other; GRANT SELECT, UPDATE ON lck.open TO lck_other
+SET ROLE lck_other
+CREATE VIEW lck.mine AS TABLE lck.t
+SELECT 1; LOCK lck.mine
+SELECT 1; LOCK lck.open
+SELECT 1; LOCK lck.v IN ACCESS SHARE MODE
+SELECT * FROM lck.v FOR UPDATE
+SELECT * FROM (SELECT * FROM lck.v) s FOR KEY SHARE
+SELECT * FROM lck.v, lck.open FOR UPDATE OF open
+SELECT * FROM lck.locking
+ALTER TYPE lck.pair DROP ATTRIBUTE b CASCADE
+ALTER TYPE lck.pair RENAME ATTRIBUTE b TO c CASCADE
+RESET ROLE
+DROP SCHEMA lck CASCADE; DROP ROLE lck_own, lck_other
 -- The end of roles.
 DROP ROLE acc_own
 DROP ROLE acc_staff
