@@ -7,7 +7,7 @@
 #include "archive/archive.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "catalog/scram.h"
+#include "catalog/passwords/scram.h"
 #include "catalog/site.h"
 #include "exec/read/system_cache.h"
 #include "ddl/binding.h"

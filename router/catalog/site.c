@@ -1,6 +1,7 @@
 /* See site.h. The listener runs with those of the catalog, so a mark and its descriptors come together. */
 #include "site.h"
 
+#include "jobs/site_doubt.h"
 #include "router_shared.h"
 
 #include "api/pb.h"
@@ -267,17 +268,6 @@ struct status *site_need_writable(const struct router *r, const char *what)
             : "on a standby";
     return status_hint(status_sql(INVALID, "25006", "cannot execute %s %s", what, where), "%s",
                        site_advice(r));
-}
-
-bool site_is_in_doubt(struct router *r)
-{
-    if (!r->shared->is_asking_other_site || r->is_closing) {
-        return false;
-    }
-    SCOPED_ARENA(a);
-    struct site_status s;
-    return site_status_read(r->meta, a, 0, &s) && s.site->waits_after_restart &&
-           !s.site->change->must_tell;
 }
 
 /* This node may be unable to ask, as when it lacks the other site's CA. So WAIT_MS has to outlast the gap

@@ -34,8 +34,6 @@ static inline bool site_is_writable(const struct router *r)
 struct status *site_need_writable(const struct router *r, const char *what) STATUS_MUST_CHECK;
 /* What a client of a site that is not writable can do. */
 const char *site_advice(const struct router *r);
-/* M14: this node has started, and the pair does not let it write before it has heard of the other site. */
-bool site_is_in_doubt(struct router *r);
 /* M12: before a session opens, or a job goes on with a change of the catalog. A node that has just started
  * waits briefly for the other site to say whether it has been promoted, and longer if that has long been silent. */
 struct status *site_await_other(struct fiber *f, struct router *r) STATUS_MUST_CHECK;

@@ -13,7 +13,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "base/scoped.h"
-#include "catalog/scram.h"
+#include "catalog/passwords/scram.h"
 #include "frontend/grpc_login.h"
 #include "frontend/login.h"
 #include "session/identity.h"

@@ -5,7 +5,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "catalog/acl.h"
-#include "catalog/scram.h"
+#include "catalog/passwords/scram.h"
 #include "login.h"
 #include "login/admission.h"
 

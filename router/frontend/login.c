@@ -7,7 +7,7 @@
 #include "base/scoped.h"
 #include "base/tcp.h"
 #include "catalog/acl.h"
-#include "catalog/scram.h"
+#include "catalog/passwords/scram.h"
 #include "catalog/site.h"
 #include "login/admission.h"
 #include "login/rules.h"

@@ -4,7 +4,7 @@
 #include "base/scoped.h"
 #include "base/tcp.h"
 #include "catalog/acl.h"
-#include "catalog/scram.h"
+#include "catalog/passwords/scram.h"
 #include "login.h"
 #include "login/admission.h"
 #include "router_internal.h"

@@ -20,7 +20,7 @@
 #include "base/lobby.h"
 #include "base/metrics.h"
 #include "base/tcp.h"
-#include "catalog/scram.h"
+#include "catalog/passwords/scram.h"
 #include "input.h"
 #include "move.h"
 #include "router/answer.h"

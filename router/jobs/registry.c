@@ -1,10 +1,10 @@
 /* The life of a job on this node: see registry.h. */
 #include "registry_impl.h"
+#include "site_doubt.h"
 
 #include "base/failpoint.h"
 #include "base/mem.h"
 #include "base/scoped.h"
-#include "catalog/site.h"
 #include "metadata/jobs.h"
 #include "router/suspects.h"
 #include "txn/tenant_share.h"

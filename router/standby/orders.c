@@ -15,6 +15,7 @@
 #include "base/log.h"
 #include "catalog/site.h"
 #include "ddl/copy/copy_job.h"
+#include "jobs/site_doubt.h"
 #include "metadata/bases.h"
 #include "metadata/site_status.h"
 #include "router/login_delay.h"

@@ -12,7 +12,7 @@
 #include "base/tcp.h"
 #include "base/tls/client.h"
 #include "base/turn.h"
-#include "catalog/scram.h"
+#include "catalog/passwords/scram.h"
 #include "sql/types.h"
 
 #include <openssl/evp.h>

@@ -21,7 +21,8 @@ LAYERS = ["txn", "jobs", "bulk", "catalog", "schema", "analyze", "upstream", "pr
 OUTSIDE = {
     "declared_state.h": "txn", "router_internal.h": "txn", "router_state.c": "txn", "router_shared.h": "txn", "router_shared.c": "txn",
     "include/router/router.h": "txn", "jobs/task.h": "txn", "jobs/task.c": "txn",
-    "include/router/txn.h": "txn", "include/router/env.h": "catalog", "include/router/encoding.h": "catalog",
+    "include/router/txn.h": "txn", "include/router/env.h": "catalog",
+    "include/router/authority.h": "catalog", "include/router/encoding.h": "catalog",
     "include/router/trigger.h": "catalog", "include/router/login_delay.h": "catalog",
     "include/router/plan_controls.h": "catalog", "include/router/plan_outline.h": "plan",
     "include/router/parse.h": "analyze", "include/router/plan.h": "plan", "include/router/exec.h": "exec",

@@ -9,7 +9,7 @@
 #include "fake_session.h"
 #include "input.h"
 #include "router/router.h"
-#include "catalog/scram.h"
+#include "catalog/passwords/scram.h"
 
 #include <openssl/evp.h>
 #include <openssl/hmac.h>
