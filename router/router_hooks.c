@@ -58,6 +58,7 @@ static const struct schema_hooks for_schema = {
 
 static const struct ddl_hooks for_ddl = {
     .session.resolve = identity_resolve,
+    .session.session_user = identity_session_user,
     .session.login = identity_login,
     .session.is_of_server = internal_is_fixed,
     .session.revokes = identity_revokes,

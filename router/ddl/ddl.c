@@ -99,10 +99,11 @@ static void use_role(void *ctx, const char *name)
 {
     struct ddl *d = ctx;
     const Sherd__V1__RoleDesc *role = catalog_role(d->catalog, slice_str(name));
-    if (role != NULL && role->oid != ROLE_FIRST) {
+    bool is_user = d->user != 0 && slice_eq(d->x->env.user, slice_str(name));
+    if (is_user && (role == NULL || role->oid != d->user)) {
+        role_uses_add(d->schema, name, 0); /* The current user has lost the name, so the commit fails. */
+    } else if (role != NULL && role->oid != ROLE_FIRST) {
         role_uses_add(d->schema, name, role->oid);
-    } else if (role == NULL && d->x != NULL && slice_eq(d->x->env.user, slice_str(name))) {
-        role_uses_add(d->schema, name, 0); /* The current user is gone, so the commit fails. */
     }
 }
 
@@ -717,7 +718,6 @@ struct status *ddl_execute(struct fiber *f, struct exec *x, const struct parsed 
                     .parsed = p,
                     .index = i};
     TRY(env_need_authority(&x->env));
-    x->env.user = arena_copy(x->arena, x->env.user); /* The session's name changes with its role. */
     struct catalog *given = x->env.catalog;
     struct status *st = NULL;
     int mark = schema_mark(x->schema);
@@ -736,6 +736,8 @@ struct status *ddl_execute(struct fiber *f, struct exec *x, const struct parsed 
             x->env.authority = authority_exempt(
                 ddl_hooks(&d)->session.resolve(x->env.session, d.catalog, x->env.authority),
                 EXEMPT_SCHEMA_CHANGE);
+            d.user = ddl_role(&d);
+            x->env.user = arena_copy(d.a, slice_str(role_name(d.catalog, d.user)));
             resolve_path_again(&d);
         }
         st = run_with_events(&d, attempt == 0, &mark);

@@ -48,6 +48,7 @@ struct ddl {
     bool repeats_index_calls; /* Indexes are being filled with the values that they had: no EXECUTE. */
     bool rebuilds_unasked;    /* They follow a changed dependency: only functions' bodies need EXECUTE. */
     bool runs_own_statement;  /* ddl_run_text(): it needs no privilege on the relations that it names. */
+    uint32_t user;            /* the role that x->env.user names, which owns new objects; 0 without a session */
     struct change change;
     struct key_set *put_keys;       /* those of the change's puts, if there are any */
     struct ddl_locking locking;     /* for the compares that are added from now on */

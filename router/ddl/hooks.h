@@ -12,6 +12,8 @@ struct ddl_session_hooks {
     struct authority (*resolve)(struct session *s, const struct catalog *c, struct authority a);
     void (*switch_role)(struct session *s, uint32_t role, enum role_switch how,
                         struct role_scope *scope);
+    /* The name of session_user in that catalog; empty if the role is gone. */
+    const char *(*session_user)(struct session *s, const struct catalog *c);
     /* The oid of the role that logged in. */
     uint32_t (*login)(const struct session *s);
     /* Whether the server runs its own statements in this session. */

@@ -121,8 +121,11 @@ struct status *ddl_create_schema(struct ddl *d, const PgQuery__CreateSchemaStmt 
     schema_put(d, id, db, name, owner);
     TRY(ddl_apply(d));
     struct slice user = d->x->env.user;
+    uint32_t oid = d->user;
     d->x->env.user = slice_str(owner); /* of its elements too */
+    d->user = role_of_owner(d->catalog, owner);
     struct status *st = s->n_schema_elts > 0 ? schema_elements(d, s, name, id) : NULL;
     d->x->env.user = user;
+    d->user = oid;
     return st;
 }

@@ -36,9 +36,9 @@ struct status *role_of_spec(struct ddl *d, const PgQuery__RoleSpec *r,
     switch (r->roletype) {
     case PG_QUERY__ROLE_SPEC_TYPE__ROLESPEC_CURRENT_ROLE:
     case PG_QUERY__ROLE_SPEC_TYPE__ROLESPEC_CURRENT_USER:
-        return role_find(d, arena_strndup(d->a, env->user.data, env->user.len), out);
+        return role_find(d, role_name(d->catalog, d->user), out);
     case PG_QUERY__ROLE_SPEC_TYPE__ROLESPEC_SESSION_USER:
-        return role_find(d, env_setting(env, "session_authorization"), out);
+        return role_find(d, ddl_hooks(d)->session.session_user(env->session, d->catalog), out);
     case PG_QUERY__ROLE_SPEC_TYPE__ROLESPEC_PUBLIC:
         return role_find(d, "public", out);
     default:
@@ -142,9 +142,9 @@ static struct status *check_new_name(struct ddl *d, const char *name)
 static const char *own_role(const struct ddl *d, const Sherd__V1__RoleDesc *r)
 {
     struct session *s = d->x->env.session;
-    return slice_eq(slice_str(r->name), d->x->env.user) ? "current"
+    return r->oid == d->user ? "current"
            : r->oid == ddl_hooks(d)->session.login(s) ||
-                   strcmp(r->name, env_setting(&d->x->env, "session_authorization")) == 0
+                   strcmp(r->name, ddl_hooks(d)->session.session_user(s, d->catalog)) == 0
                ? "session"
                : NULL;
 }

@@ -236,9 +236,27 @@ def taken_login_name(c, db):
         query(db, f"{change}; CREATE ROLE {{0}}".format(name))
         shown = query(db, f"SELECT usename FROM pg_stat_activity WHERE pid = {session.get_backend_pid()}")
         expect(shown == [(f"was_{name}" if n else None,)], shown)
+        query(db, f"""CREATE FUNCTION set_mine{n}() RETURNS void SECURITY DEFINER LANGUAGE sql
+                      AS $$ALTER ROLE SESSION_USER SET work_mem = '2MB'$$""")
         if n == 0:
+            fails("does not exist", query, session, "SELECT set_mine0()")
             fails("lost its role", query, session, "SELECT session_user")
         fails("permission denied", query, session, f"SET SESSION AUTHORIZATION {name}")
+
+
+def renamed_creator(c, db):
+    """Another role takes its name while CREATE TABLE waits."""
+    query(db, "CREATE ROLE maker; CREATE TABLE parent (); ALTER TABLE parent OWNER TO maker; GRANT CREATE ON SCHEMA public TO maker")
+    session, holder = c.login(2, "sherd"), c.login(1, "sherd")
+    query(session, "SET ROLE maker")
+    query(holder, "BEGIN; LOCK parent")
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        waiter = pool.submit(query, session, "CREATE TABLE heir () INHERITS (parent)")
+        await_that(lambda: query(db, "SELECT 1 FROM pg_locks WHERE NOT granted"), "the statement waits", 30)
+        query(holder, "ALTER ROLE maker RENAME TO was_maker; CREATE ROLE maker; COMMIT")
+        waiter.result()
+    owner = query(db, "SELECT tableowner FROM pg_tables WHERE tablename = 'heir'")
+    expect(owner == [("was_maker",)], owner)
 
 
 def forwarded_role(c, db):
@@ -307,7 +325,7 @@ def main():
         query(db, SCHEMA)
         cases = (policies, by_table_and_role, partitions, later_rights, later_rights_by_detours, snapshots,
                  monitoring_role, dropped_role, renamed_role, swapped_roles, taken_login_name, forwarded_role,
-                 revoked_role, masked_columns, salts)
+                 renamed_creator, revoked_role, masked_columns, salts)
         return run_cases([(f.__name__, lambda f=f: f(c, db)) for f in cases])
 
 
