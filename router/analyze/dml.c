@@ -12,6 +12,7 @@
 #include "analyze/expr/record.h"
 #include "analyze/expr/row_address.h"
 #include "analyze/expr/row_address_test.h"
+#include "execute_right.h"
 #include "rights.h"
 #include "select.h"
 #include "analyze/routine/triggers.h"
@@ -388,6 +389,19 @@ struct status *insert_row(struct insert_state *in, int n, PgQuery__Node *const *
     return NULL;
 }
 
+static struct status *note_used_defaults(struct insert_state *in, const struct rel *values,
+                                         struct expr *const *defaults)
+{
+    for (size_t c = 0; c < in->t->n_columns; c++) {
+        bool is_used = table_has_view(in->t); /* There, a domain's check may have wrapped it. */
+        for (int i = 0; i < values->nrows && !is_used; i++) {
+            is_used = values->rows[i][c] == defaults[c];
+        }
+        TRY(is_used ? column_default(in->z, in->t, in->t->columns[c], &(struct expr *){NULL}) : NULL);
+    }
+    return NULL;
+}
+
 static bool has_listed_effects(const struct insert_state *in, const struct rel *values, int n)
 {
     for (int i = 0; i < values->nrows; i++) {
@@ -438,7 +452,10 @@ static struct status *insert_values(struct insert_state *in, const PgQuery__Sele
     r->nrows = (int)s->n_values_lists;
     r->rows = ARENA_ARRAY(z->a, struct expr **, r->nrows);
     struct expr **defaults = ARENA_ARRAY(z->a, struct expr *, ncols);
+    struct call_mark before = calls_mark(z->env);
     TRY(row_defaults(z, in->t, 0, NULL, NULL, defaults));
+    bool calls_any = calls_mark(z->env).rights != before.rights;
+    calls_exempt(z->env, before, EXEMPT_NOT_EVALUATED); /* Those that a row uses are noted below. */
     in->sc->place = "VALUES";
     in->sc->srf_place = r->nrows > 1 ? "VALUES" : NULL; /* a single row is a SELECT without FROM */
     for (int i = 0; i < r->nrows; i++) {
@@ -456,6 +473,7 @@ static struct status *insert_values(struct insert_state *in, const PgQuery__Sele
         TRY(insert_row(in, n, l->items, r->rows[i]));
     }
     in->sc->place = in->sc->srf_place = NULL;
+    TRY(calls_any ? note_used_defaults(in, r, defaults) : NULL);
     if (in->sc->nsrfs > 0) {
         struct expr **row = r->rows[0];
         r = srf_expand_items(z, in->sc, rel_new(z->q, REL_ONE, NULL), ncols, row, NULL);

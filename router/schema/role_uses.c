@@ -1,6 +1,7 @@
 /* See role_uses.h. */
 #include "role_uses.h"
 
+#include "catalog/acl.h"
 #include "catalog_lease.h"
 #include "references.h"
 #include "schema_log.h"
@@ -17,6 +18,8 @@ struct role_use {
     struct slice key, name;
     uint32_t oid;
     int mark;
+    struct access_id owned; /* of role_uses_add_owner(), whose key and owner these are; or zeros */
+    int column_lists;       /* -1: any number */
 };
 
 static struct slice use_key(struct arena *a, uint32_t oid)
@@ -32,17 +35,61 @@ static struct slice role_key(struct arena *a, const char *name)
 void role_uses_add(struct schema_txn *s, const char *name, uint32_t oid)
 {
     for (const struct role_use *u = s->role_uses; u != NULL; u = u->older) {
-        if (u->oid == oid && slice_eq(u->name, slice_str(name))) {
+        if (u->owned.kind == 0 && u->oid == oid && slice_eq(u->name, slice_str(name))) {
             return;
         }
     }
     struct slice key = role_key(s->arena, name), own;
     if (!schema_logged_value(s, key, &own)) { /* Otherwise the key is compared already. */
         struct role_use *u = ARENA_NEW(s->arena, struct role_use);
-        *u = (struct role_use){s->role_uses, key, arena_copy(s->arena, slice_str(name)), oid,
-                               schema_mark(s)};
+        *u = (struct role_use){.older = s->role_uses,
+                               .key = key,
+                               .name = arena_copy(s->arena, slice_str(name)),
+                               .oid = oid,
+                               .mark = schema_mark(s)};
         s->role_uses = u;
     }
+}
+
+static bool count_list(void *count, const Sherd__V1__AccessDesc *list)
+{
+    (void)list;
+    ++*(int *)count;
+    return true;
+}
+
+static int column_lists(const struct catalog *c, uint32_t table)
+{
+    int count = 0;
+    catalog_each_access_of(c, ACL_COLUMN, table, count_list, &count);
+    return count;
+}
+
+void role_uses_add_owner(struct schema_txn *s, struct slice key, struct access_id object,
+                         bool passes_on)
+{
+    struct acl_object seen = acl_of(s->base, object.database, object.kind, object.object);
+    if (seen.id.kind != 0) {
+        struct role_use *u = ARENA_NEW(s->arena, struct role_use);
+        *u = (struct role_use){.older = s->role_uses,
+                               .key = arena_copy(s->arena, key),
+                               .oid = seen.owner,
+                               .mark = schema_mark(s),
+                               .owned = object,
+                               .column_lists =
+                                   passes_on ? column_lists(s->base, object.object) : -1};
+        s->role_uses = u;
+    }
+}
+
+static bool holds(const struct role_use *u, const struct catalog *now)
+{
+    if (u->owned.kind == 0) {
+        const Sherd__V1__RoleDesc *role = catalog_role(now, u->name);
+        return role != NULL && role->oid == u->oid;
+    }
+    return acl_of(now, u->owned.database, u->owned.kind, u->owned.object).owner == u->oid &&
+           (u->column_lists < 0 || column_lists(now, u->owned.object) <= u->column_lists);
 }
 
 void role_uses_rollback_to(struct schema_txn *s, int mark)
@@ -52,20 +99,20 @@ void role_uses_rollback_to(struct schema_txn *s, int mark)
     }
 }
 
-/* False if a role is gone. *io_newest rises to the latest revision of the roles. */
+/* False if a role is gone, or an owner has changed. *io_newest rises to the latest revision of the keys. */
 static bool add_to_change(const struct schema_txn *s, struct change *c, uint64_t *io_newest)
 {
     SCOPED_CATALOG(now, s->router);
     for (const struct role_use *u = s->role_uses; u != NULL; u = u->older) {
-        const Sherd__V1__RoleDesc *role = catalog_role(now, u->name);
-        if (role == NULL || role->oid != u->oid) {
+        if (!holds(u, now)) {
             return false;
         }
         uint64_t revision = catalog_mod_revision(now, u->key);
         *io_newest = revision > *io_newest ? revision : *io_newest;
         change_compare(c, u->key, revision);
         struct slice key = use_key(c->a, u->oid), own;
-        if (!schema_logged_value(s, key, &own)) { /* Otherwise it drops or renames the role. */
+        /* A transaction that has logged the key drops or renames the role. */
+        if (u->owned.kind == 0 && !schema_logged_value(s, key, &own)) {
             change_put(c, key, slice_str(IN_USE));
         }
     }

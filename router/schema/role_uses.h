@@ -19,6 +19,10 @@
 
 /* Call it before the descriptor is added to the transaction. */
 void role_uses_add(struct schema_txn *s, const char *name, uint32_t oid);
+/* The same for a change of an object's privileges or owner, which do not lock each other. It commits only if the
+ * committed descriptor with that key keeps its owner, and with `passes_on` a table gets no new column privileges. */
+void role_uses_add_owner(struct schema_txn *s, struct slice key, struct access_id object,
+                         bool passes_on);
 void role_uses_rollback_to(struct schema_txn *s, int mark);
 /* As meta_txn(), for the change that commits. It is also refused if one of the roles is gone. */
 struct status *role_uses_commit(struct fiber *f, struct schema_txn *s, const struct change *c,

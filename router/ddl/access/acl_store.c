@@ -3,6 +3,7 @@
 
 #include "catalog/routine.h"
 #include "metadata/key_kinds.h"
+#include "schema/role_uses.h"
 
 #include <stdlib.h>
 
@@ -177,8 +178,29 @@ static bool is_needless(struct access_id id, struct acl list)
            memcmp(list.v, usual, sizeof(*usual) * (size_t)list.n) == 0;
 }
 
+/* A first list and a new owner write no common key, so each makes its commit depend on the other. */
+static void rely_on_owner(struct ddl *d, struct access_id id, bool passes_on)
+{
+    id.kind = id.kind == ACL_COLUMN ? ACL_TABLE : id.kind;
+    const char *prefix = id.kind == ACL_TABLE      ? "table/"
+                         : id.kind == ACL_SEQUENCE ? "seq/"
+                         : id.kind == ACL_SCHEMA   ? "schema/"
+                         : id.kind == ACL_DATABASE ? "db/"
+                         : id.kind == ACL_TYPE     ? "type/"
+                         : id.kind == ACL_FUNCTION ? "routine/"
+                                                   : NULL;
+    if (prefix != NULL && d->schema != NULL && id.object >= OID_FIRST_OF_USERS) {
+        role_uses_add_owner(d->schema,
+                            meta_key_in(d->a, prefix, id.object, id.kind == ACL_SEQUENCE ? 8 : 4),
+                            id, passes_on);
+    }
+}
+
 void acl_put(struct ddl *d, struct access_id id, struct acl list)
 {
+    if (catalog_access(d->catalog, id) == NULL) {
+        rely_on_owner(d, id, false);
+    }
     Sherd__V1__AccessDesc x = SHERD__V1__ACCESS_DESC__INIT;
     struct acl kept = {0, ARENA_ARRAY(d->a, struct acl_item, list.n + 1)};
     x.items = ARENA_ARRAY(d->a, Sherd__V1__AclItem *, list.n + 1);
@@ -338,8 +360,13 @@ static void follow_put(struct ddl *d, const struct catalog *next, struct access_
     if (was.open != is.open ||
         (was.owner != is.owner && catalog_access(d->catalog, was.id) != NULL)) {
         pass_on(d, &was, is.owner);
+    } else if (was.owner != is.owner) {
+        (void)compared_key(d, was.id);
     }
     if (id.kind == ACL_TABLE) {
+        if (was.owner != is.owner) {
+            rely_on_owner(d, id, true);
+        }
         follow_columns(d, &was, &is);
     } else if (was.owner != is.owner && d->x->env.session != NULL) { /* tables have fences */
         ddl_hooks(d)->session.revokes(d->x->env.session);

@@ -275,7 +275,7 @@ struct status *trigger_drop(struct ddl *d, const PgQuery__DropStmt *s)
     const Sherd__V1__TriggerDesc *trigger = NULL;
     d->tag = "DROP TRIGGER";
     struct status *st = find_listed(d, names, &t, &trigger);
-    if (st != NULL && s->missing_ok) {
+    if (status_is(st, STATUS_NOT_FOUND) && s->missing_ok) {
         struct type_ref table = type_ref_of(names->items, names->n_items - 1);
         if (t == NULL) {
             ddl_notice(d, "%s, skipping", st->message);

@@ -56,8 +56,6 @@ KNOWN = [
     ("refuses", "A superuser's write through a view needs SELECT of the view's owner", dict(place="view_default", way="table_select")),
     ("refuses", "EXPLAIN checks the body of an inlined PL/pgSQL function",
      dict(way="inlined_plpgsql_to_builtin", statement="EXPLAIN SELECT .*")),
-    ("refuses", "An INSERT needs EXECUTE for the default of a domain that it does not use",
-     dict(place="domain_default", statement="definition")),
     ("0A000", "A key cannot contain a cast to a composite type, or to a domain that calls a user's function",
      dict(way="cast|domain", statement=DEFINES_KEY)),
     ("0A000", "COPY into a table with policies is refused before its privileges are checked",

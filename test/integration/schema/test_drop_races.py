@@ -270,6 +270,26 @@ def catalog_keys(server):
     return {k for k in keys if stored.kind_of(k).type or k.startswith((b"name/", b"slot/", b"logging/", b"subscription/"))}
 
 
+def first_grant_beside_new_owner(s, admin):
+    """If both committed, the former owner would keep its privileges, and the new one would have none."""
+    query(admin, "CREATE ROLE giver; CREATE ROLE taker")
+    one, two = s.connect(), s.connect()
+    for create, name, right in (("TABLE x (a int)", "TABLE x", "SELECT"), ("TABLE x (a int)", "TABLE x", "SELECT (a)"),
+                                ("SEQUENCE x", "SEQUENCE x", "USAGE"), ("SCHEMA x", "SCHEMA x", "USAGE"),
+                                ("DOMAIN x int", "DOMAIN x", "USAGE"), ("FUNCTION x() RETURNS int RETURN 1", "FUNCTION x", "EXECUTE")):
+        grant, give = f"GRANT {right} ON {name} TO pg_monitor", f"ALTER {name} OWNER TO taker"
+        for first, second in (grant, give), (give, grant):
+            query(admin, f"CREATE {create}; ALTER {name} OWNER TO giver")
+            query(one, f"BEGIN; {first}")
+            query(two, second)
+            try:
+                query(one, "COMMIT")
+                expect(False, f"{first} has committed after {second}")
+            except psycopg2.errors.SerializationFailure:
+                query(admin, f"DROP {name}")
+    query(admin, "DROP ROLE giver, taker")
+
+
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--seed", type=int)
@@ -292,6 +312,7 @@ def main():
         unrelated_changes_commit(s, admin)
         drop_after_conflict(s, admin)
         stored.await_none(lambda: catalog_keys(s) ^ before, "these keys differ")
+        first_grant_beside_new_owner(s, admin)
         members_of_extensions(s, admin)
         parts_of_objects(s, admin)
         old_orphans_do_not_block(s)

@@ -241,6 +241,7 @@ TRUNCATE lck.q
 SET ROLE lck_own
 CREATE TABLE lck.t (id int PRIMARY KEY); CREATE TABLE lck.typed OF lck.pair; CREATE VIEW lck.v AS TABLE lck.t
 CREATE VIEW lck.open AS TABLE lck.t; CREATE VIEW lck.locking AS SELECT * FROM lck.t FOR UPDATE
+CREATE TRIGGER kept BEFORE UPDATE ON lck.t FOR EACH ROW EXECUTE FUNCTION suppress_redundant_updates_trigger()
 GRANT SELECT ON lck.v, lck.locking TO lck_other; GRANT SELECT, UPDATE ON lck.open TO lck_other
 SET ROLE lck_other
 CREATE VIEW lck.mine AS TABLE lck.t
@@ -251,6 +252,14 @@ SELECT * FROM lck.v FOR UPDATE
 SELECT * FROM (SELECT * FROM lck.v) s FOR KEY SHARE
 SELECT * FROM lck.v, lck.open FOR UPDATE OF open
 SELECT * FROM lck.locking
+DO $$BEGIN DROP TRIGGER IF EXISTS kept ON lck.t; EXCEPTION WHEN insufficient_privilege THEN RAISE 'refused'; END$$
+CREATE FUNCTION lck.f() RETURNS int LANGUAGE plpgsql AS 'BEGIN RETURN 1; END'; REVOKE ALL ON FUNCTION lck.f FROM PUBLIC
+CREATE TABLE lck.d (a int DEFAULT lck.f(), b int); GRANT INSERT ON lck.d TO PUBLIC
+SET ROLE lck_own
+INSERT INTO lck.d VALUES (1, 2), (3, 4)
+INSERT INTO lck.d VALUES (1, 2), (DEFAULT, 4)
+INSERT INTO lck.d (b) VALUES (1)
+SET ROLE lck_other
 ALTER TYPE lck.pair DROP ATTRIBUTE b CASCADE
 ALTER TYPE lck.pair RENAME ATTRIBUTE b TO c CASCADE
 RESET ROLE
