@@ -418,14 +418,19 @@ bool store_table_read_mirror(const struct store_table *t, uint64_t offset, size_
     }
     SCOPED_ARENA(a);
     const char *name = store_file_name(a, STORE_FILE_TABLE, t->number);
-    for (int side = 0; side < STORE_SIDES && len > CRC; side++) {
+    for (int turn = 0; turn <= STORE_SIDES && len > CRC; turn++) {
+        /* If neither copy has the whole block, a repair may yet put it together. */
+        if (turn == STORE_SIDES && status_consume(store_mirror_repair_table(m, t->number))) {
+            break;
+        }
+        int side = turn % STORE_SIDES;
         const char *path = path_of(m, a, side, name);
         if (read_at(path, side, 0, offset, len, out) &&
             store_crc_holds(out, len - CRC, out + len - CRC) &&
             store_block_is_expected(checksum, out + len)) {
             return true;
         }
-        if (side == STORE_ORIGINAL) {
+        if (turn == 0) {
             suspect_table(m, t->number, path);
         }
     }

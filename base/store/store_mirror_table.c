@@ -35,6 +35,33 @@ static struct span read_span(struct reader *r)
     return (struct span){at, at + read_varint(r) + TRAILER};
 }
 
+/* A long log entry is a single block, which each copy may have damaged in another place. This joins the
+ * front of one with the back of the other, within the longest part between two of their differences. */
+static bool splice_block(struct merging *m, struct span s, struct slice checksum)
+{
+    const struct buf *x = &m->copies[STORE_ORIGINAL].content, *y = &m->copies[STORE_MIRROR].content;
+    size_t last = 0, gap = 0, joint = 0, len = s.end - s.at;
+    for (size_t i = s.at; i < s.end && s.end <= x->len && s.end <= y->len; i++) {
+        if (x->data[i] != y->data[i]) {
+            if (last != 0 && i - last > gap) {
+                gap = i - last;
+                joint = last;
+            }
+            last = i + 1;
+        }
+    }
+    uint8_t *block = m->table->data + s.at;
+    for (int side = 0; gap > 0 && side < STORE_SIDES; side++) {
+        memcpy(block, m->copies[side].content.data + s.at, joint - s.at);
+        memcpy(m->table->data + joint, m->copies[1 - side].content.data + joint, s.end - joint);
+        if (store_crc_holds(block, len - CRC, block + len - CRC) &&
+            store_block_is_expected(checksum, block + len)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* An empty checksum accepts any valid block. */
 static bool take_block(struct merging *m, struct span s, struct slice checksum)
 {
@@ -60,7 +87,7 @@ static bool take_block(struct merging *m, struct span s, struct slice checksum)
         memcpy(m->table->data + s.at, block, len);
         is_taken = true;
     }
-    return is_taken;
+    return is_taken || splice_block(m, s, checksum);
 }
 
 /* It has no checksum, so it is written anew from places that fit together. */

@@ -511,6 +511,9 @@ static void two_damaged_copies_complete_each_other(void **state)
         flip_one(copy, late);
         assert_int_equal(outcome(), REFUSED);
     }
+    flip_one(file_of(&w.good, ".ldb"), w.header + 10); /* These are in the same block. */
+    flip_one(file_of(&w.good, "-ldb"), w.header + 40);
+    assert_int_equal(outcome(), LOGGED);
 }
 
 /* The table could be repaired, and must stay as it is. */
