@@ -544,6 +544,17 @@ static struct scope *scope_beside(struct analyzer *z, const struct scope *sc)
     return beside;
 }
 
+/* Whether the column of the proposed row may have a value that the statement has not given. */
+static bool may_be_filled_in(const struct dml *d, int ordinal)
+{
+    const Sherd__V1__TableDesc *t = d->table;
+    if (d->view != NULL || t->n_triggers > 0 || t->n_partitions > 0 || ordinal < 0) {
+        return true;
+    }
+    const Sherd__V1__ColumnDesc *c = t->columns[ordinal];
+    return c->has_default || c->domain != 0 || column_is_generated(c);
+}
+
 static struct status *on_conflict(struct insert_state *in, struct nsitem *target)
 {
     struct analyzer *z = in->z;
@@ -567,8 +578,10 @@ static struct status *on_conflict(struct insert_state *in, struct nsitem *target
     ex->table = NULL;
     ex->row_type = type_user(USER_ROW, target->table->id);
     ex->vars = ARENA_ARRAY(z->a, int, target->ncols + 1);
+    int *reads = ARENA_ARRAY(z->a, int, target->ncols + 1);
     for (int c = 0; c < target->ncols; c++) {
         ex->vars[c] = excluded_var(z, d, target->vars[c]);
+        reads[c] = z->q->vars[ex->vars[c]].reads;
     }
     TRY(scope_add(z, sc, target, -1));
     sc->first_rival = sc->nitems; /* the table may be called so, too */
@@ -577,6 +590,10 @@ static struct status *on_conflict(struct insert_state *in, struct nsitem *target
     TRY(set_list(z, sc, d, oc->target_list, oc->n_target_list));
     if (oc->where_clause != NULL) {
         TRY(analyze_cond(z, sc, oc->where_clause, "WHERE", &d->conflict_where));
+    }
+    for (int c = 0; c < target->ncols; c++) { /* Reading such a value needs SELECT on its column. */
+        struct var *v = &z->q->vars[target->vars[c]];
+        v->reads += z->q->vars[ex->vars[c]].reads > reads[c] && may_be_filled_in(d, v->ordinal);
     }
     return NULL;
 }

@@ -259,7 +259,13 @@ SET ROLE lck_own
 INSERT INTO lck.d VALUES (1, 2), (3, 4)
 INSERT INTO lck.d VALUES (1, 2), (DEFAULT, 4)
 INSERT INTO lck.d (b) VALUES (1)
+CREATE TABLE lck.x (id int PRIMARY KEY, note text, secret text DEFAULT 'hidden'); INSERT INTO lck.x VALUES (1)
+GRANT SELECT (id, note), INSERT (id, note), UPDATE (note) ON lck.x TO lck_other
 SET ROLE lck_other
+INSERT INTO lck.x (id, note) VALUES (1, 'own') ON CONFLICT (id) DO UPDATE SET note = excluded.note RETURNING note
+INSERT INTO lck.x (id) VALUES (1) ON CONFLICT (id) DO UPDATE SET note = excluded.secret RETURNING note
+INSERT INTO lck.x (id) VALUES (1) ON CONFLICT (id) DO UPDATE SET note = excluded::text RETURNING note
+INSERT INTO lck.x (id) VALUES (1) ON CONFLICT (id) DO UPDATE SET note = '' WHERE excluded.secret LIKE 'h%'
 ALTER TYPE lck.pair DROP ATTRIBUTE b CASCADE
 ALTER TYPE lck.pair RENAME ATTRIBUTE b TO c CASCADE
 RESET ROLE
