@@ -16,7 +16,7 @@ static const struct message_classes messages[] = {
       {FIELD_LOCAL_TIME, "changed_at readable_since form_stamp detached_at truncations"},
       {FIELD_JOB, "readable_job changing_job"},
       {FIELD_LOGGING, "is_logged"},
-      {FIELD_RESERVATION, "moving_to read_only_for"},
+      {FIELD_RESERVATION, "moving_to moving_near read_only_for"},
       {FIELD_STORAGE, "colocate_index"},
       {FIELD_PLAIN, "name columns indexes constraints sharding hash_buckets partition_key "
                     "partition_bound options is_unlogged replica_identity hidden_primary_key "
@@ -36,7 +36,8 @@ static const struct message_classes messages[] = {
       {FIELD_REFERENCE, "parent_oid replaces_oid"},
       {FIELD_SQL, "where_sql"},
       {FIELD_LOCAL_TIME, "usable_from"},
-      {FIELD_STORAGE, "index_id icu_major stemmer spatial_libraries vector_tree is_covering"},
+      {FIELD_STORAGE, "index_id icu_major stemmer spatial_libraries vector_tree is_covering "
+                      "is_colocated"},
       {FIELD_PLAIN, "name unique primary columns state options is_clustered is_replica_identity "
                     "method inverted is_incomplete exclude_method unicode_text constraint "
                     "compares_by_operator "

@@ -164,6 +164,7 @@
     X(EXTENSION_TIES, 12, "DEPENDS ON EXTENSION")                                                  \
     X(FORWARDED_ROLES, 12, "forwarding a transaction with the id of its role")                     \
     X(WAIT_AFTER_RESTART, 12, "waiting after a restart")                                           \
+    X(SHARED_BUCKETS, 12, "this change of a co-located table or a reference table")                \
     X(REPAIRS, 12, "repairing damaged files")
 
 enum version_feature {
