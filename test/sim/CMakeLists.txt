@@ -113,7 +113,7 @@ foreach(program scale_sim lead_sim large_cluster timestamp_relays commit_costs w
 endforeach()
 sherd_add_test(scale_sim COMMAND scale_sim nodes=4 loops=2 clients=4 warm_ms=5 run_ms=20 read update transfer tpcb
   NEEDS scale_sim TIMEOUT 120 LABELS sim)
-target_sources(commit_costs PRIVATE shop_costs.c child.c)
+target_sources(commit_costs PRIVATE application_costs.c child.c)
 sherd_add_test(commit_costs COMMAND commit_costs ${CMAKE_CURRENT_SOURCE_DIR}/commit_costs.txt NEEDS commit_costs TIMEOUT 120 LABELS sim)
 set_target_properties(work_counter PROPERTIES EXCLUDE_FROM_ALL ON) # It needs Valgrind's header.
 if(SHERD_RUNS_CI)

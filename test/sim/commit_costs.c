@@ -8,10 +8,10 @@
  * One client runs one transaction at a time, so nothing is batched. Heartbeats and other periodic work
  * fall into some of the runs, so each count is the most frequent one of several.
  */
+#include "application_costs.h"
 #include "scale_cluster.h"
 #include "scale_cost.h"
 #include "scale_machine.h"
-#include "shop_costs.h"
 
 #include "base/log.h"
 #include "base/metrics.h"
@@ -300,8 +300,8 @@ static bool compare(const char *path, const char *program, const char *table)
 int main(int argc, char **argv)
 {
     log_set_level(LOG_WARN);
-    SCOPED_BUF(shop);
-    shop_costs_put(&shop);
+    SCOPED_BUF(applications);
+    application_costs_put(&applications);
     scale_start(
         &(struct scale_options){.seed = 1, .data_nodes = 3, .metadata_nodes = 1, .loops = LOOPS});
     struct scale_client admin = {.node = &scale.nodes[0]};
@@ -323,7 +323,7 @@ int main(int argc, char **argv)
     for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++) {
         put_row(&table, &kinds[i]);
     }
-    buf_put_slice(&table, buf_slice(&shop));
+    buf_put_slice(&table, buf_slice(&applications));
     buf_put_u8(&table, '\0');
     bool is_same = true;
     if (argc > 1) {
