@@ -4,12 +4,13 @@
  */
 #include "analyze.h"
 
+#include "analyze/parse/trace.h"
+#include "catalog/collation.h"
 #include "implication.h"
 #include "key_element.h"
-#include "analyze/parse/trace.h"
-#include "view.h"
-#include "catalog/collation.h"
 #include "sql/collator.h"
+#include "type_usage.h"
+#include "view.h"
 
 struct target {
     int n;
@@ -142,7 +143,7 @@ static struct status *read_element(struct analyzer *z, const Sherd__V1__TableDes
     }
     if (plain.ncollation > 0) {
         uint32_t collation = 0;
-        TRY(collation_find(z->env, plain.collation, plain.ncollation, &collation));
+        TRY(rights_find_collation(z, plain.collation, plain.ncollation, &collation));
         const char *locale = collation_equates_by(z->env->catalog, TYPE_TEXT, collation);
         io->equalities[io->n] = locale != NULL ? locale : "";
     }

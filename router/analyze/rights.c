@@ -3,14 +3,16 @@
 
 #include "analyze/routine/index_code.h"
 #include "analyze/routine/routines.h"
+#include "catalog/collation.h"
 #include "catalog/objects.h"
 #include "catalog/routine_names.h"
 #include "catalog/routine_uses.h"
+#include "catalog/search_objects.h"
+#include "catalog/system.h"
 #include "execute_right.h"
 #include "strict_sql.h"
 #include "type_usage.h"
 #include "unread_columns.h"
-#include "catalog/system.h"
 #include "view.h"
 
 /* ---- noting ---- */
@@ -77,30 +79,58 @@ bool cast_runs_code(const struct plan_env *env, const Sherd__V1__TypeDesc *t)
     return runs;
 }
 
-struct status *type_usage_warn(const struct plan_env *env, const Sherd__V1__TypeDesc *t,
-                               struct status *denial)
+struct status *usage_warn(const struct plan_env *env, struct actor who, uint32_t kind, uint32_t id,
+                          bool *out_has_warned)
 {
-    if (!status_consume(denial)) {
+    const struct catalog *c = who.catalog;
+    const Sherd__V1__TypeDesc *t = kind == ACL_TYPE ? catalog_type_by_id(c, id) : NULL;
+    const Sherd__V1__RoutineDesc *r = kind == ACL_FUNCTION ? catalog_routine_by_id(c, id) : NULL;
+    uint32_t schema = t != NULL ? t->schema_id : r != NULL ? r->schema_id : 0;
+    if (schema == 0 || schema == env->temp_schema ||
+        !status_consume(acl_need_on(who, ACL_SCHEMA, schema, RIGHT_USAGE))) {
         return NULL;
     }
+    if (out_has_warned != NULL) {
+        *out_has_warned = true;
+    }
+    struct acl_object o = acl_of(c, who.database, kind, id);
     struct status *st =
-        status_sql(INVALID, "01000", "type \"%s\" is named without USAGE on its schema \"%s\"",
-                   t->name, catalog_schema_by_id(env->catalog, t->schema_id)->name);
+        status_sql(INVALID, "01000", "%s \"%s\" is named without USAGE on its schema \"%s\"",
+                   o.noun, o.name, schema_name(c, schema));
     return warn_unless_strict(env, status_hint(st, "Grant USAGE on the schema to this role."));
+}
+
+static struct status *warn_of_name(struct analyzer *z, uint32_t oid)
+{
+    const struct plan_env *env = z->env;
+    return type_is_user(oid) && env_checks_tables(env) && z->rights_view == NULL &&
+                   !is_stored_text(env)
+               ? usage_warn(env, env_reader(env), ACL_TYPE, type_user_id(oid), NULL)
+               : NULL;
 }
 
 struct status *rights_of_type(struct analyzer *z, const Sherd__V1__TypeDesc *t)
 {
-    const struct plan_env *env = z->env;
-    if (cast_runs_code(env, t)) {
+    if (cast_runs_code(z->env, t)) {
         return rights_of_name(z, t->schema_id);
     }
-    if (!env_checks_tables(env) || z->rights_view != NULL || z->sql == NULL || is_stored_text(env) ||
-        t->schema_id == env->temp_schema) {
-        return NULL;
-    }
-    return type_usage_warn(
-        env, t, acl_need_on(env_reader(env), ACL_SCHEMA, t->schema_id, RIGHT_USAGE));
+    return z->sql != NULL ? warn_of_name(z, type_desc_oid(t)) : NULL;
+}
+
+struct status *rights_find_collation(struct analyzer *z, PgQuery__Node *const *names, size_t n,
+                                     uint32_t *out_oid)
+{
+    TRY(collation_find(z->env, names, n, out_oid));
+    return n > 1 ? warn_of_name(z, *out_oid) : NULL;
+}
+
+struct status *rights_of_literal(struct analyzer *z, type_oid type, struct slice text)
+{
+    uint32_t oid = 0;
+    bool is_named = (type == TYPE_REGCONFIG || type == TYPE_REGDICTIONARY) &&
+                    env_checks_tables(z->env) &&
+                    !status_consume(search_object_parse(z->env, type, text, &oid));
+    return is_named ? warn_of_name(z, oid) : NULL;
 }
 
 void rights_of_functions(struct analyzer *z)

@@ -34,7 +34,7 @@ enum schema_change_flag {
     X(ALTER_OPERATOR, alter_operator_stmt, "ALTER OPERATOR", ddl_alter_operator, permit_later, 0) \
     X(ALTER_OWNER, alter_owner_stmt, "ALTER", ddl_alter_owner, permit_alter_owner, 0) \
     X(ALTER_POLICY, alter_policy_stmt, "ALTER POLICY", ddl_alter_policy, permit_opens, 0) \
-    X(ALTER_PUBLICATION, alter_publication_stmt, "ALTER PUBLICATION", ddl_alter_publication, permit_later, 0) \
+    X(ALTER_PUBLICATION, alter_publication_stmt, "ALTER PUBLICATION", ddl_alter_publication, permit_alter_publication, 0) \
     X(ALTER_ROLE_SET, alter_role_set_stmt, "ALTER ROLE", ddl_alter_role_set, permit_later, 0) \
     X(ALTER_ROLE, alter_role_stmt, "ALTER ROLE", ddl_alter_role, permit_later, DDL_REVOKES) \
     X(ALTER_SEQ, alter_seq_stmt, "ALTER SEQUENCE", ddl_alter_sequence, permit_opens, 0) \

@@ -14,6 +14,7 @@
 #include "catalog/catalog_names.h"
 #include "catalog/definition.h"
 #include "catalog/routine_names.h"
+#include "ddl/access/calls.h"
 #include "ddl/extension.h"
 #include "ddl/routine/routine.h"
 #include "ddl/type/type.h"
@@ -268,7 +269,8 @@ struct status *literal_bound(void *ctx, const struct literal *x, const char **ou
     if (oid != 0 && (x->type == TYPE_REGTYPE || search_type_of(oid) != 0) && d->schema != NULL) {
         type_note_use(d, oid);
     }
-    return NULL;
+    bool is_qualified = search_type_of(oid) != 0 && memchr(x->text.data, '.', x->text.len) != NULL;
+    return is_qualified ? permit_named(d, ACL_TYPE, type_user_id(oid)) : NULL;
 }
 
 /* ---- names inside composite values ---- */

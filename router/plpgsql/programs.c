@@ -8,6 +8,7 @@
 #include "frame.h"
 #include "plpgsql.h"
 
+#include "analyze/type_usage.h"
 #include "base/failpoint.h"
 #include "base/mem.h"
 #include "base/scoped.h"
@@ -106,13 +107,32 @@ static struct status *look_up_type(struct fiber *f, const struct plan_env *env,
                : relation_type(&z, name, out);
 }
 
+/* The id of the type, table or collation that a resolved declaration names with a schema; or 0. */
+static uint32_t qualified_object(const struct plan_env *env, const struct pl_type_name *name)
+{
+    if (name->collate != NULL) {
+        uint32_t oid = name->type.collation;
+        return name->collate->n_collname > 1 && type_is_user(oid) ? type_user_id(oid) : 0;
+    }
+    const char *schema = name->schema, *last = name->relation;
+    if (name->name != NULL) {
+        size_t n = name->name->n_names;
+        schema = n > 1 ? node_string(name->name->names[n - 2]) : NULL;
+        last = name_last(name->name->names, n);
+    }
+    const Sherd__V1__TypeDesc *t =
+        schema != NULL ? type_desc_named(env, schema, last, &(bool){false}) : NULL;
+    return t != NULL ? t->id : 0;
+}
+
 static struct status *resolve(struct fiber *f, const struct pl_source *source,
                               struct pl_type_name *name)
 {
     struct pl_type type = {0};
-    TRY(look_up_type(f, ((const struct source *)source)->env, name, &type));
+    const struct plan_env *env = ((const struct source *)source)->env;
+    TRY(look_up_type(f, env, name, &type));
     name->type = type;
-    return NULL;
+    return usage_warn(env, env_reader(env), ACL_TYPE, qualified_object(env, name), NULL);
 }
 
 static bool has_same_types(struct fiber *f, const struct plan_env *env, const struct pl_program *p)

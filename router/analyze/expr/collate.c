@@ -7,11 +7,12 @@
 
 #include "analyze/execute_right.h"
 #include "analyze/strict_sql.h"
+#include "analyze/type_usage.h"
 #include "collate.h"
 #include "regex_call.h"
 #include "row_collation.h"
-#include "sql/text/casefold.h"
 #include "sql/collator.h"
+#include "sql/text/casefold.h"
 
 enum { FUNC_ID_RELABEL = 12002, FUNC_ID_COLLATION_FOR = 3162 };
 enum { FUNC_ID_COLLATED_ARRAY_SORT = 12130 };
@@ -190,7 +191,7 @@ struct status *collate_clause(struct analyzer *z, struct scope *sc, const PgQuer
     TRY(analyze_expr(z, sc, c->arg, out));
     TRY(at(z, collation_check_type(z->a, (*out)->type), c->location));
     looks_up(z);
-    TRY(at(z, collation_find(z->env, c->collname, c->n_collname, &oid), c->location));
+    TRY(at(z, rights_find_collation(z, c->collname, c->n_collname, &oid), c->location));
     if (type_is_user(oid)) {
         query_types(z->q, collation_get(z->env, z->a, oid).made);
     }

@@ -12,6 +12,7 @@
 #include "analyze/parse/trace.h"
 #include "analyze/rights.h"
 #include "analyze/routine/variable.h"
+#include "analyze/type_usage.h"
 #include "analyze/view.h"
 #include "any.h"
 #include "catalog/catalog_names.h"
@@ -149,6 +150,7 @@ struct status *coerce(struct analyzer *z, struct expr *e, type_oid to, int32_t t
     }
     if (e->kind == EXPR_CONST && e->type == TYPE_UNKNOWN && !e->value.is_null) {
         name_uses_literal(z->env, to, datum_slice(&e->value));
+        TRY(at(z, rights_of_literal(z, to, datum_slice(&e->value)), e->location));
     }
     int location = e->location;
     e = cc == CAST_EXPLICIT && e->nargs > 0 ? ctid_guard_cast(z, e, to) : e;

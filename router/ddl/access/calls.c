@@ -2,11 +2,15 @@
 #include "calls.h"
 
 #include "access.h"
+#include "permit.h"
 
 #include "analyze/parse/parse_tree.h"
 #include "analyze/rights.h"
 #include "analyze/routine/routines.h"
 #include "analyze/type_usage.h"
+#include "catalog/collation.h"
+#include "catalog/search_objects.h"
+#include "sql/calls.h"
 
 static struct status *use_schema(struct ddl *d, uint32_t id)
 {
@@ -34,13 +38,37 @@ static struct status *permit_name(struct ddl *d, PgQuery__Node **name, size_t n)
     return is_routine ? use_schema(d, s->id) : NULL;
 }
 
+struct status *permit_named(struct ddl *d, uint32_t kind, uint32_t id)
+{
+    /* Without a permit this is the server's work, or the repetition of a check after a wait. */
+    if (d->permit == NULL || d->runs_own_statement || d->permit->warned == id) {
+        return NULL;
+    }
+    bool has_warned = false;
+    TRY(usage_warn(&d->x->env, ddl_actor(d), kind, id, &has_warned));
+    d->permit->warned = has_warned ? id : d->permit->warned;
+    return NULL;
+}
+
+struct status *permit_collation(struct ddl *d, PgQuery__Node *const *name, size_t n)
+{
+    uint32_t oid = 0;
+    return n > 1 && !status_consume(collation_find(&d->x->env, name, n, &oid)) && type_is_user(oid)
+               ? permit_named(d, ACL_TYPE, type_user_id(oid))
+               : NULL;
+}
+
 struct status *permit_cast(struct ddl *d, PgQuery__Node **name, size_t n)
 {
     const Sherd__V1__TypeDesc *t = n > 1 ? type_desc_named(&d->x->env, node_str(name[n - 2]),
                                                            node_str(name[n - 1]), &(bool){false})
                                          : NULL;
     struct status *st = t != NULL ? use_schema(d, t->schema_id) : NULL;
-    return st == NULL || cast_runs_code(&d->x->env, t) ? st : type_usage_warn(&d->x->env, t, st);
+    if (st == NULL || cast_runs_code(&d->x->env, t)) {
+        return st;
+    }
+    status_free(st);
+    return permit_named(d, ACL_TYPE, t->id);
 }
 
 struct status *permit_column_type(struct ddl *d, type_oid type, type_oid domain)
@@ -72,22 +100,57 @@ static struct status *permit_sequence(struct ddl *d, const PgQuery__FuncCall *ca
     return is_named && r.sequence != NULL ? use_schema(d, r.sequence->schema_id) : NULL;
 }
 
+/* A literal that is only evaluated, as in USING. literal_bound() sees all those that are stored. */
+static struct status *permit_search_name(struct ddl *d, type_oid type, const PgQuery__Node *n)
+{
+    uint32_t oid = 0;
+    bool is_named = (type == TYPE_REGCONFIG || type == TYPE_REGDICTIONARY) &&
+                    n->node_case == PG_QUERY__NODE__NODE_A_CONST &&
+                    n->a_const->val_case == PG_QUERY__A__CONST__VAL_SVAL &&
+                    !status_consume(search_object_parse(&d->x->env, type,
+                                                        slice_str(n->a_const->sval->sval), &oid));
+    return is_named && type_is_user(oid) ? permit_named(d, ACL_TYPE, type_user_id(oid)) : NULL;
+}
+
+static struct status *permit_search_call(struct ddl *d, const PgQuery__FuncCall *call)
+{
+    struct slice name = slice_str(name_last(call->funcname, call->n_funcname));
+    for (const struct func_def *f = NULL; (f = func_overload(name, f)) != NULL;) {
+        if (func_takes_search_object(f) && (size_t)f->nargs == call->n_args) {
+            TRY(permit_search_name(d, f->args[0], call->args[0]));
+        }
+    }
+    return NULL;
+}
+
 static struct status *see_name(ProtobufCMessage *m, void *ctx)
 {
     struct ddl *d = ctx;
     if (m->descriptor == &pg_query__type_cast__descriptor) {
-        const PgQuery__TypeName *to = ((const PgQuery__TypeCast *)m)->type_name;
+        const PgQuery__TypeCast *cast = (const PgQuery__TypeCast *)m;
+        const PgQuery__TypeName *to = cast->type_name;
+        const struct type_info *ti = type_find_name(slice_str(name_last(to->names, to->n_names)));
+        TRY(ti != NULL ? permit_search_name(d, ti->oid, cast->arg) : NULL);
         return permit_cast(d, to->names, to->n_names);
     }
     if (m->descriptor == &pg_query__func_call__descriptor) {
         const PgQuery__FuncCall *call = (const PgQuery__FuncCall *)m;
         TRY(permit_sequence(d, call));
+        TRY(permit_search_call(d, call));
         TRY(permit_cast(d, call->funcname, call->n_funcname));
         return permit_name(d, call->funcname, call->n_funcname);
     }
     if (m->descriptor == &pg_query__a__expr__descriptor) {
         const PgQuery__AExpr *e = (const PgQuery__AExpr *)m;
         return permit_name(d, e->name, e->n_name);
+    }
+    if (m->descriptor == &pg_query__collate_clause__descriptor) {
+        const PgQuery__CollateClause *c = (const PgQuery__CollateClause *)m;
+        return permit_collation(d, c->collname, c->n_collname);
+    }
+    if (m->descriptor == &pg_query__index_elem__descriptor) {
+        const PgQuery__IndexElem *e = (const PgQuery__IndexElem *)m;
+        return permit_collation(d, e->collation, e->n_collation);
     }
     if (m->descriptor == &pg_query__sub_link__descriptor) {
         const PgQuery__SubLink *link = (const PgQuery__SubLink *)m;

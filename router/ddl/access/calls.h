@@ -10,7 +10,13 @@
 struct status *permit_routine_schema(struct ddl *d, uint32_t oid) STATUS_MUST_CHECK;
 /* The same for a named type, if a cast to it can call a user's function. */
 struct status *permit_cast(struct ddl *d, PgQuery__Node **name, size_t n) STATUS_MUST_CHECK;
-/* The same for the functions, operators, casts and sequences in a statement's expressions. What
+/* For a type, collation, text search object or operator that the statement names. The lack of USAGE is
+ * only a warning (analyze/type_usage.h). `kind` is ACL_TYPE or ACL_FUNCTION. Built-in objects pass. */
+struct status *permit_named(struct ddl *d, uint32_t kind, uint32_t id) STATUS_MUST_CHECK;
+/* The same for a collation. One that is not found passes. */
+struct status *permit_collation(struct ddl *d, PgQuery__Node *const *name,
+                                size_t n) STATUS_MUST_CHECK;
+/* These checks for the functions, operators, casts, collations and sequences in a statement. What
  * IF EXISTS or IF NOT EXISTS skips needs no privilege. */
 struct status *permit_called_names(struct ddl *d, const PgQuery__Node *n) STATUS_MUST_CHECK;
 

@@ -4,6 +4,8 @@
 #include "access.h"
 #include "permit.h"
 
+#include "ddl/routine/define.h"
+
 static bool find_in_schema(const struct catalog *c, uint32_t schema, struct slice name,
                            enum relation_kind kind, struct relation *out)
 {
@@ -80,10 +82,28 @@ static void keep(struct ddl *d, struct opened need)
     }
 }
 
+static struct status *check_object(struct ddl *d, uint32_t kind, uint32_t id, uint32_t need)
+{
+    struct actor a = ddl_actor(d);
+    if (need < NEED_OWNER) {
+        return acl_need_on(a, kind, id, need);
+    }
+    const Sherd__V1__RoutineDesc *r =
+        kind == ACL_FUNCTION ? catalog_routine_by_id(a.catalog, id) : NULL;
+    const Sherd__V1__TypeDesc *t = kind == ACL_TYPE ? catalog_type_by_id(a.catalog, id) : NULL;
+    if (r != NULL && r->cast != NULL) {
+        return cast_need_owner(d, r);
+    }
+    uint32_t schema = r != NULL ? r->schema_id : t != NULL ? t->schema_id : 0;
+    bool owns_schema = need == NEED_DROP && schema != 0 &&
+                       !status_consume(check_object(d, ACL_SCHEMA, schema, NEED_OWNER));
+    return owns_schema ? NULL : acl_need_owner(a, acl_of(a.catalog, a.database, kind, id));
+}
+
 struct status *open_object(struct ddl *d, uint32_t kind, uint32_t id, uint32_t rights)
 {
     keep(d, (struct opened){.oid = id, .need = rights, .acl_kind = kind});
-    return acl_need_on(ddl_actor(d), kind, id, rights);
+    return check_object(d, kind, id, rights);
 }
 
 struct status *open_found(struct ddl *d, const struct relation *r, uint32_t need)
@@ -162,7 +182,7 @@ struct status *opened_check(struct ddl *d, const struct opened *list)
     for (const struct opened *o = list; o != NULL; o = o->next) {
         struct relation r;
         if (o->acl_kind != 0) {
-            TRY(acl_need_on(ddl_actor(d), o->acl_kind, o->oid, o->need));
+            TRY(check_object(d, o->acl_kind, o->oid, o->need));
         } else if (o->need != NEED_NOTHING &&
                    relation_by_oid(d->catalog, d->x->env.database_id, o->oid, d->a, &r)) {
             TRY(check(d, &r, o->need));

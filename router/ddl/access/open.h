@@ -39,7 +39,7 @@ struct status *find_table(struct ddl *d, const char *schema, const char *name, u
                           bool missing_ok, const Sherd__V1__TableDesc **out) STATUS_MUST_CHECK;
 /* Checks and keeps the need on a relation that the statement has found otherwise. */
 struct status *open_found(struct ddl *d, const struct relation *r, uint32_t need) STATUS_MUST_CHECK;
-/* The same for one of the rights on an object that is no relation. `kind` is an ACL_ constant. */
+/* The same for another object, whose `kind` is an ACL_ constant. It also takes NEED_OWNER and NEED_DROP. */
 struct status *open_object(struct ddl *d, uint32_t kind, uint32_t id,
                            uint32_t rights) STATUS_MUST_CHECK;
 /* Without a check, for a message or a lock mode. */

@@ -592,6 +592,10 @@ static struct status *drop_all(struct ddl *d, const struct owned *list, bool onl
         if (only_extensions ? x->kind != KIND_EXTENSION : extension_has_member(d, x->id)) {
             continue;
         }
+        /* permit_locked() watches the owner of a table, and a database is not dropped. */
+        if (x->kind != ACL_TABLE && x->kind != ACL_DATABASE) {
+            TRY(open_object(d, x->kind, x->id, NEED_OWNER));
+        }
         if (o.id.kind == ACL_FUNCTION) {
             TRY(drop_objects(d, &(struct object_ref){OBJECT_ROUTINE, x->id, 0}, 1,
                              PG_QUERY__DROP_BEHAVIOR__DROP_CASCADE));

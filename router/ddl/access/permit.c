@@ -15,6 +15,7 @@
 #include "ddl/binding.h"
 #include "ddl/index/index_routines.h"
 #include "ddl/index/key_names.h"
+#include "ddl/publication/publication.h"
 #include "ddl/search/search.h"
 #include "ddl/table/statistics.h"
 #include "ddl/table/ttl.h"
@@ -118,7 +119,7 @@ static struct status *own_named(struct ddl *d, uint32_t kind, const char *name)
     struct acl_object o;
     return status_consume(acl_of_name(&d->x->env, kind, name, &o))
                ? NULL
-               : acl_need_owner(ddl_actor(d), o);
+               : open_object(d, kind, o.id.object, NEED_OWNER);
 }
 
 static struct status *create_in_database(struct ddl *d)
@@ -140,6 +141,13 @@ static struct status *own_extension(struct ddl *d, const char *name)
     return e == NULL || actor_is(ddl_actor(d), role_of_owner(d->catalog, e->owner), MEMBER_INHERITS)
                ? NULL
                : status_sql(DENIED, "42501", "must be owner of extension %s", name);
+}
+
+static struct status *own_publication(struct ddl *d, const char *name)
+{
+    const Sherd__V1__PublicationDesc *p =
+        publication_named(d->catalog, d->x->env.database_id, name);
+    return p != NULL ? publication_owned(d, name, &p) : NULL;
 }
 
 /* As DROP, COMMENT, OWNER TO and their like name it. */
@@ -169,7 +177,11 @@ static struct status *own_object(struct ddl *d, PgQuery__ObjectType type, const 
     case O(TSDICTIONARY):
     case O(COLLATION): {
         const Sherd__V1__TypeDesc *t = type_object(d, type, n);
-        return t != NULL ? own(d, ACL_TYPE, t->id) : NULL;
+        if (t == NULL) {
+            return NULL;
+        }
+        TRY(own(d, ACL_TYPE, t->id));
+        return permit_named(d, ACL_TYPE, t->id);
     }
     case O(SCHEMA):
         return own_named(d, ACL_SCHEMA, node_str(n));
@@ -181,16 +193,17 @@ static struct status *own_object(struct ddl *d, PgQuery__ObjectType type, const 
     }
     case O(EXTENSION):
         return own_extension(d, node_str(n));
+    case O(PUBLICATION):
+        return own_publication(d, node_str(n));
     case O(STATISTIC_EXT):
         return own(d, ACL_TABLE, l != NULL ? statistics_table(d, l->n_items, l->items) : 0);
     case O(LARGEOBJECT): /* its row tells, once it is locked (large/statements.c) */
-    case O(FUNCTION):    /* the statement checks, once it has found the routine */
+    case O(FUNCTION):    /* the statement opens the routine, once it has found it */
     case O(PROCEDURE):
     case O(ROUTINE):
     case O(AGGREGATE):
     case O(OPERATOR):
     case O(CAST):
-    case O(PUBLICATION):
         return NULL;
     default:
         return superusers_only("change objects of this kind");
@@ -295,6 +308,7 @@ static struct status *permit_drop(struct ddl *d, const PgQuery__DropStmt *s)
         if (t == NULL || status_consume(own(d, ACL_SCHEMA, t->schema_id))) {
             TRY(own_object(d, s->remove_type, s->objects[i]));
         }
+        TRY(t != NULL ? open_object(d, ACL_TYPE, t->id, NEED_DROP) : NULL);
     }
     return NULL;
 }
@@ -352,6 +366,12 @@ static struct status *permit_alter_members(struct ddl *d,
 static struct status *permit_alter_extension(struct ddl *d, const PgQuery__AlterExtensionStmt *s)
 {
     return own_extension(d, s->extname);
+}
+
+static struct status *permit_alter_publication(struct ddl *d,
+                                               const PgQuery__AlterPublicationStmt *s)
+{
+    return own_publication(d, s->pubname);
 }
 
 static struct status *permit_drop_database(struct ddl *d, const PgQuery__DropdbStmt *s)

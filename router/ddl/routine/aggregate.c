@@ -2,6 +2,7 @@
 #include "define.h"
 
 #include "ddl/access/access.h"
+#include "ddl/access/calls.h"
 #include "sql/agg_steps.h"
 
 #include <strings.h>
@@ -240,7 +241,7 @@ static struct status *read_sort_operator(const struct aggregate *a)
     if (op != NULL) {
         a->r->aggregate->sort_operator_id = op->id;
         routine_note_use(a->d, op->id);
-        return NULL;
+        return permit_named(a->d, ACL_FUNCTION, op->id);
     }
     const struct func_def *built_in; /* It has the oid of its function. */
     type_oid input = define_base_type(a->d, a->types[1]);

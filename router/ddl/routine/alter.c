@@ -159,7 +159,7 @@ static void notice_skipped(struct ddl *d, const PgQuery__DropStmt *s,
 }
 
 static struct status *may_drop(struct ddl *d, const PgQuery__DropStmt *s,
-                               const PgQuery__ObjectWithArgs *name, struct named_routine found)
+                               struct named_routine found)
 {
     if (found.desc == NULL) {
         return status_sql(CONSTRAINT, "2BP01",
@@ -170,12 +170,7 @@ static struct status *may_drop(struct ddl *d, const PgQuery__DropStmt *s,
     if (st != NULL) {
         return status_hint(st, "Use DROP AGGREGATE to drop aggregate functions.");
     }
-    /* The owner of a schema may drop all that is in it. */
-    struct acl_object schema =
-        acl_of(d->catalog, found.desc->database_id, ACL_SCHEMA, found.desc->schema_id);
-    return status_consume(acl_need_owner(ddl_actor(d), schema))
-               ? routine_find_own(d, s->remove_type, name, &found.desc)
-               : NULL;
+    return routine_open(d, s->remove_type, found.desc->id, NEED_DROP);
 }
 
 struct status *routine_drop(struct ddl *d, const PgQuery__DropStmt *s)
@@ -193,7 +188,7 @@ struct status *routine_drop(struct ddl *d, const PgQuery__DropStmt *s)
             continue;
         }
         TRY(st);
-        TRY(may_drop(d, s, name, found));
+        TRY(may_drop(d, s, found));
         targets[n++] = (struct object_ref){OBJECT_ROUTINE, found.desc->id, 0};
     }
     return drop_objects(d, targets, n, s->behavior);

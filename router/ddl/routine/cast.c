@@ -21,6 +21,20 @@ static bool owns_type(struct ddl *d, type_oid type)
                 actor, acl_of(d->catalog, d->x->env.database_id, ACL_TYPE, type_user_id(type)))));
 }
 
+static struct status *own_either(struct ddl *d, type_oid source, type_oid target)
+{
+    return owns_type(d, source) || owns_type(d, target)
+               ? NULL
+               : status_sql(DENIED, "42501", "must be owner of type %s or type %s",
+                            define_type_text(d, source), define_type_text(d, target));
+}
+
+struct status *cast_need_owner(struct ddl *d, const Sherd__V1__RoutineDesc *r)
+{
+    return own_either(d, param_declared_type(r->params[0]),
+                      r->result_domain != 0 ? r->result_domain : r->result_type);
+}
+
 static struct status *read_types(struct ddl *d, const PgQuery__TypeName *source,
                                  const PgQuery__TypeName *target, struct cast_types *out)
 {
@@ -29,10 +43,7 @@ static struct status *read_types(struct ddl *d, const PgQuery__TypeName *source,
     TRY(define_param(d, target, &result));
     out->source = param_declared_type(out->param);
     out->target = param_declared_type(result);
-    return owns_type(d, out->source) || owns_type(d, out->target)
-               ? NULL
-               : status_sql(DENIED, "42501", "must be owner of type %s or type %s",
-                            define_type_text(d, out->source), define_type_text(d, out->target));
+    return own_either(d, out->source, out->target);
 }
 
 static const Sherd__V1__RoutineDesc *cast_between(struct ddl *d, const struct cast_types *t)
@@ -163,7 +174,7 @@ struct status *cast_find_own(struct ddl *d, const PgQuery__List *types,
         return status_sql(CONSTRAINT, "2BP01", "%s is required by the database system",
                           cast_text(d, &t));
     }
-    return *out != NULL ? NULL
+    return *out != NULL ? open_object(d, ACL_FUNCTION, (*out)->id, NEED_OWNER)
                         : status_sql(NOT_FOUND, "42704", "%s does not exist", cast_text(d, &t));
 }
 

@@ -340,9 +340,7 @@ struct status *routine_take_place_of(struct ddl *d, bool may_replace,
         return status_sql(ALREADY_EXISTS, "42723",
                           "function \"%s\" already exists with same argument types", r->name);
     }
-    struct acl_object o = acl_of(d->catalog, old->database_id, ACL_FUNCTION, old->id);
-    o.noun = "function";
-    TRY(acl_need_owner(ddl_actor(d), o));
+    TRY(routine_open(d, PG_QUERY__OBJECT_TYPE__OBJECT_FUNCTION, old->id, NEED_OWNER));
     if (old->kind != r->kind) {
         return status_detail(status_sql(INVALID, "42809", "cannot change routine kind"),
                              old->kind == SHERD__V1__ROUTINE_KIND__ROUTINE_AGGREGATE

@@ -83,6 +83,8 @@ struct status *ddl_create_cast(struct ddl *d, const PgQuery__CreateCastStmt *s) 
 /* The cast that (source AS target) means. The current user must own one of its types. */
 struct status *cast_find_own(struct ddl *d, const PgQuery__List *types,
                              const Sherd__V1__RoutineDesc **out) STATUS_MUST_CHECK;
+/* 42501 unless the current user owns one of the cast's types. */
+struct status *cast_need_owner(struct ddl *d, const Sherd__V1__RoutineDesc *r) STATUS_MUST_CHECK;
 struct status *cast_drop(struct ddl *d, const PgQuery__DropStmt *s) STATUS_MUST_CHECK;
 
 #endif

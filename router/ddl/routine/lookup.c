@@ -5,6 +5,7 @@
 #include "catalog/derived/system_row_types.h"
 #include "catalog/extension.h"
 #include "ddl/access/access.h"
+#include "ddl/access/calls.h"
 #include "ddl/type/type.h"
 #include "sql/calls.h"
 #include "sql/type_measures.h"
@@ -31,6 +32,7 @@ static struct status *type_of_column(struct ddl *d, const PgQuery__TypeName *nam
     if (row == NULL || is_array || row->kind != SHERD__V1__TYPE_KIND__TYPE_KIND_COMPOSITE) {
         return status_sql(NOT_FOUND, "42P01", "relation \"%s\" does not exist", table);
     }
+    TRY(permit_named(d, ACL_TYPE, row->id));
     for (size_t i = 0; i < row->n_fields; i++) {
         const Sherd__V1__TypeField *f = row->fields[i];
         if (!f->dropped && strcmp(f->name, column) == 0) {
@@ -242,6 +244,15 @@ struct status *routine_find(struct ddl *d, PgQuery__ObjectType type,
                : status_sql(NOT_FOUND, "42883", "%s %s does not exist", noun, wanted_text(&w));
 }
 
+struct status *routine_open(struct ddl *d, PgQuery__ObjectType type, uint32_t oid, uint32_t need)
+{
+    return status_consume(open_object(d, ACL_FUNCTION, oid, need))
+               ? status_sql(DENIED, "42501", "must be owner of %s %s",
+                            type == O(ROUTINE) ? "routine" : noun_of(type),
+                            acl_of(d->catalog, d->x->env.database_id, ACL_FUNCTION, oid).name)
+               : NULL;
+}
+
 struct status *routine_find_own(struct ddl *d, PgQuery__ObjectType type,
                                 const PgQuery__ObjectWithArgs *name,
                                 const Sherd__V1__RoutineDesc **out)
@@ -250,9 +261,7 @@ struct status *routine_find_own(struct ddl *d, PgQuery__ObjectType type,
     TRY(routine_find(d, type, name, &found));
     ASSERT(found.desc != NULL || found.built_in != NULL);
     uint32_t oid = found.desc != NULL ? found.desc->id : found.built_in->id;
-    struct acl_object o = acl_of(d->catalog, d->x->env.database_id, ACL_FUNCTION, oid);
-    o.noun = type == O(ROUTINE) ? "routine" : noun_of(type);
-    TRY(acl_need_owner(ddl_actor(d), o));
+    TRY(routine_open(d, type, oid, NEED_OWNER));
     if (found.desc == NULL) {
         return status_hint(
             status_new(UNSUPPORTED, "built-in function %s cannot be changed", found.built_in->name),

@@ -8,6 +8,7 @@
 
 #include "catalog/mentions.h"
 #include "ddl/access/access.h"
+#include "ddl/access/calls.h"
 
 /* ---- finding one ---- */
 
@@ -56,7 +57,7 @@ struct status *operator_find(struct ddl *d, const PgQuery__ObjectWithArgs *name,
         return status_sql(INVALID, "42601", "postfix operators are not supported");
     }
     *out = (struct named_routine){.desc = operator_named(d, ref, types[0], types[1])};
-    return out->desc != NULL ? NULL
+    return out->desc != NULL ? permit_named(d, ACL_FUNCTION, out->desc->id)
                              : status_sql(NOT_FOUND, "42883", "operator does not exist: %s%s%s %s",
                                           types[0] != 0 ? define_type_text(d, types[0]) : "",
                                           types[0] != 0 ? " " : "", type_ref_text(d, ref),
@@ -169,6 +170,13 @@ static struct status *link_to(struct ddl *d, uint32_t id, const PgQuery__DefElem
                       : operator_named(d, name, left_type(r), right_type(r));
     if (other == r && !is_commutator) {
         return bad_definition("operator cannot be its own negator or sort operator");
+    }
+    if (other != NULL && other != r) { /* It gets the link back. */
+        TRY(permit_routine_schema(d, other->id));
+        if (status_consume(open_object(d, ACL_FUNCTION, other->id, NEED_OWNER))) {
+            return status_sql(DENIED, "42501", "must be owner of operator %s",
+                              type_ref_text(d, name));
+        }
     }
     const Sherd__V1__RoutineDesc *ends[] = {r, other};
     for (int i = 0; other != NULL && i < (other == r ? 1 : 2); i++) {

@@ -44,7 +44,10 @@ struct named_routine {
 struct status *routine_find(struct ddl *d, PgQuery__ObjectType type,
                             const PgQuery__ObjectWithArgs *name,
                             struct named_routine *out) STATUS_MUST_CHECK;
-/* The same for a statement that changes it: it must be a user's, and the current user its owner. */
+/* open_object() with NEED_OWNER or NEED_DROP, whose error calls the routine what the statement does. */
+struct status *routine_open(struct ddl *d, PgQuery__ObjectType type, uint32_t oid,
+                            uint32_t need) STATUS_MUST_CHECK;
+/* routine_find() for a statement that changes it: it must be a user's, and the current user its owner. */
 struct status *routine_find_own(struct ddl *d, PgQuery__ObjectType type,
                                 const PgQuery__ObjectWithArgs *name,
                                 const Sherd__V1__RoutineDesc **out) STATUS_MUST_CHECK;

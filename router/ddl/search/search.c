@@ -3,6 +3,7 @@
 
 #include "catalog/acl.h"
 #include "ddl/access/access.h"
+#include "ddl/access/calls.h"
 #include "ddl/drop_objects.h"
 #include "router_internal.h"
 
@@ -53,7 +54,7 @@ struct status *search_use(struct ddl *d, type_oid type, struct type_ref name, ui
 {
     TRY(find(d, type, name, out));
     type_note_use(d, *out);
-    return NULL;
+    return type_is_user(*out) ? permit_named(d, ACL_TYPE, type_user_id(*out)) : NULL;
 }
 
 static bool is_taken(struct ddl *d, const Sherd__V1__TypeDesc *t)
@@ -96,7 +97,8 @@ struct status *search_copy(struct ddl *d, type_oid type, struct type_ref name,
     const Sherd__V1__TypeDesc *old = NULL;
     set_tag(d, "ALTER", type);
     TRY(search_made(d, type, name, &old));
-    TRY(acl_need_owner(ddl_actor(d), acl_of(d->catalog, old->database_id, ACL_TYPE, old->id)));
+    TRY(permit_named(d, ACL_TYPE, old->id));
+    TRY(open_object(d, ACL_TYPE, old->id, NEED_OWNER));
     return pb_copy(old, d->a, (void **)out);
 }
 

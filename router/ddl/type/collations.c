@@ -8,6 +8,7 @@
 
 #include "analyze/expr/collate.h"
 #include "catalog/collation.h"
+#include "ddl/access/calls.h"
 #include "ddl/package/members.h"
 #include "router_internal.h"
 #include "type.h"
@@ -165,13 +166,19 @@ struct status *database_locales(struct ddl *d, const PgQuery__CreatedbStmt *s,
 
 /* ---- CREATE and DROP ---- */
 
+static struct status *find(struct ddl *d, PgQuery__Node *const *names, size_t n, uint32_t *out)
+{
+    TRY(collation_find(&d->x->env, names, n, out));
+    return permit_collation(d, names, n);
+}
+
 static struct status *copy_of(struct ddl *d, const PgQuery__Node *n, struct collation *out)
 {
     uint32_t oid = 0;
     if (n != NULL && n->node_case == PG_QUERY__NODE__NODE_LIST) {
-        TRY(collation_find(&d->x->env, n->list->items, n->list->n_items, &oid));
+        TRY(find(d, n->list->items, n->list->n_items, &oid));
     } else if (n != NULL && n->node_case == PG_QUERY__NODE__NODE_TYPE_NAME) {
-        TRY(collation_find(&d->x->env, n->type_name->names, n->type_name->n_names, &oid));
+        TRY(find(d, n->type_name->names, n->type_name->n_names, &oid));
     } else {
         return status_sql(INVALID, "42601", "argument of from must be a name");
     }

@@ -3,6 +3,8 @@
 The cases are regular expressions for fields of the trial, and for the statement. A field that is left out matches anything."""
 import re
 
+from ways import WARNS
+
 KEYS = "index|unique_index|predicate|exclusion|partition_key|attached_(key|index)|materialized_index|action_index"
 DEFINES_KEY = r"definition|.*(INDEX|EXCLUDE|PARTITION BY RANGE \(\().*"
 IN_BODY = ".*_to_.*|after_definer"
@@ -19,6 +21,10 @@ KNOWN = [
          dict(folded, place=KEYS, loser="owner|other|definer", statement="(?!definition).*")),
         ("allows", "PostgreSQL folds the constants of a key for statements that need none of their values",
          dict(folded, place=KEYS, statement="SELECT .*|UPDATE t SET b = 2|DELETE .*|.* DETACH .*"))]),
+    ("allows", "The warning of a name without USAGE comes when a statement is planned, and a routine keeps its plans",
+     dict(way="|".join(WARNS), when="cached|prepared|waiting")),
+    ("refuses result", "PL/pgSQL cannot catch the warning of a name without USAGE",
+     dict(way="|".join(WARNS), statement=".* EXCEPTION .*")),
     ("allows", "Statistics on expressions are never computed", dict(place="statistics")),
     ("42P17", "The function of a key runs sealed", dict(way="restriction|setting", statement=DEFINES_KEY)),
     ("allows", "These compute no new value of a key or a generated column",

@@ -13,6 +13,8 @@ VIEW_STATEMENTS = ["!TABLE w", "SELECT id FROM w", "INSERT INTO w (id, a) VALUES
 CHILD = TABLE + "INSERT INTO t VALUES (2, 2); CREATE TABLE c (y int REFERENCES t ON DELETE SET NULL ON UPDATE CASCADE);"
 CHILD += "INSERT INTO c VALUES (2);"
 ACTIONS = ["DELETE FROM t WHERE id = 2", "UPDATE t SET id = 4 WHERE id = 2", "TRUNCATE t CASCADE"]
+OBJECTS = "FUNCTION f", "OPERATOR === (int, int)", "COLLATION c", "TEXT SEARCH CONFIGURATION c"
+LINKS = "COMMUTATOR", "NEGATOR"
 TIES = "SELECT count(*) FROM pg_depend WHERE deptype = 'x'"
 
 
@@ -115,6 +117,14 @@ PLACES |= {
                          "EXECUTE FUNCTION suppress_redundant_updates_trigger()", ACTIONS),
     "action_generated": (CHILD + "ALTER TABLE c ADD g int GENERATED ALWAYS AS (<y>) STORED", ACTIONS),
     "action_index": (CHILD + "CREATE INDEX ON c ((<y>))", ACTIONS),
+    "other_objects": (TABLE + """
+        CREATE FUNCTION f(a int, b int) RETURNS bool IMMUTABLE RETURN <a> > 0; CREATE COLLATION c FROM "C";
+        CREATE OPERATOR === (FUNCTION = f, LEFTARG = int, RIGHTARG = int); CREATE TEXT SEARCH CONFIGURATION c (COPY = simple);
+        CREATE POLICY p ON t USING (a === length(to_tsvector('c', 'a' COLLATE c)))""",
+                      [*(f"DROP {x} CASCADE" for x in OBJECTS),
+                       *(f"CREATE OPERATOR =!= (FUNCTION = int4ne, LEFTARG = int, RIGHTARG = int, {x} = ===)" for x in LINKS),
+                       "CREATE COLLATION u FROM plain.bytes", "CREATE TEXT SEARCH CONFIGURATION u (COPY = plain.words)",
+                       "ALTER TEXT SEARCH CONFIGURATION c ALTER MAPPING FOR word WITH plain.word"]),
     "extension": (TABLE + "CREATE INDEX i ON t (a); CREATE MATERIALIZED VIEW m AS TABLE t;" + trigger("TRIGGER g AFTER UPDATE ON t") +
                   "ALTER INDEX i DEPENDS ON EXTENSION citext; ALTER FUNCTION f DEPENDS ON EXTENSION citext",
                   [f"ALTER {thing} {no}DEPENDS ON EXTENSION citext; {TIES}" for no in ("", "NO ")

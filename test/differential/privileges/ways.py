@@ -40,6 +40,9 @@ WAYS = {
     "argument_default": Way("lib.with_default(@)", execute("lib.seen")),
     "set": Way("(SELECT n FROM lib.as_set(@) n)", execute("lib.as_set")),
     "schema": Way("lib.seen(@)", "USAGE ON SCHEMA lib"),
+    "collation": Way("(@ * length('a' COLLATE lib.bytes))", "USAGE ON SCHEMA lib"),
+    "search_configuration": Way("(@ * length(to_tsvector('lib.words', 'a')))", "USAGE ON SCHEMA lib"),
+    "search_dictionary": Way("(@ * cardinality(ts_lexize('lib.word', 'a')))", "USAGE ON SCHEMA lib"),
     "sequence": Way("(@ + 0 * nextval('public.counter')::int)", "ALL ON SEQUENCE public.counter"),
     "subquery": Way("(@ * (SELECT one FROM public.secrets))", "SELECT ON public.secrets"),
     "reader": Way("public.reader(@)", "SELECT ON public.secrets"),
@@ -53,6 +56,7 @@ WAYS = {
     "ownership": Way("lib.seen(@)", "ownership"),
     "membership": Way("lib.seen(@)", "membership"),
 }
+WARNS = "collation", "search_configuration", "search_dictionary"  # The lack of their privilege only gives a warning.
 SHARED = """
     CREATE ROLE boss LOGIN SUPERUSER; CREATE ROLE owner LOGIN; CREATE ROLE member LOGIN IN ROLE owner; CREATE ROLE other LOGIN;
     CREATE ROLE definer; CREATE ROLE heir; CREATE EXTENSION citext;
@@ -88,6 +92,8 @@ LIBRARY = """
         'BEGIN RETURN lib.fails(n); EXCEPTION WHEN division_by_zero THEN RETURN lib.seen(n); END';
     ALTER FUNCTION lib.definer OWNER TO definer; ALTER FUNCTION lib.sql_definer OWNER TO definer; ALTER FUNCTION lib.fails OWNER TO definer;
     CREATE OPERATOR lib.!!! (RIGHTARG = int, FUNCTION = lib.seen);
+    CREATE COLLATION lib.bytes FROM "C"; CREATE TEXT SEARCH CONFIGURATION lib.words (COPY = simple);
+    CREATE TEXT SEARCH DICTIONARY lib.word (TEMPLATE = simple);
     CREATE TYPE lib.boxed AS (n int); CREATE FUNCTION lib.to_boxed(n int) RETURNS lib.boxed IMMUTABLE RETURN ROW(lib.seen(n))::lib.boxed;
     CREATE CAST (int AS lib.boxed) WITH FUNCTION lib.to_boxed;
     CREATE FUNCTION lib.step(state int, n int) RETURNS int IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN lib.seen(n); END';

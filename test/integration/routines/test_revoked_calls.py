@@ -216,22 +216,49 @@ def check_unread_never_runs(ours):
 
 
 def check_hidden_types(ours):
-    """Only a statement that itself names a type of a schema without USAGE is warned, or refused if it is strict."""
+    """Only a statement that itself names a type, a collation or a text search object of a schema without USAGE is warned, or refused
+    if it is strict."""
     query(ours.conn, """CREATE SCHEMA hidden; CREATE TYPE hidden.pair AS (x int); CREATE TYPE hidden.mood AS ENUM ('a');
         CREATE TABLE h (m hidden.mood DEFAULT 'a'::hidden.mood CHECK (m = 'a'::hidden.mood)); ALTER TABLE h OWNER TO other;
         CREATE INDEX ON h (m) WHERE m = 'a'::hidden.mood; CREATE FUNCTION hf() RETURNS hidden.mood RETURN 'a'::hidden.mood;
-        CREATE VIEW hv AS SELECT 'a'::hidden.mood; GRANT SELECT ON hv TO other""")
-    named = ["SELECT '(1)'::hidden.pair", "SELECT hidden.mood('a')", "ALTER TABLE h ADD c text DEFAULT 'a'::hidden.mood::text"]
+        CREATE VIEW hv AS SELECT 'a'::hidden.mood; GRANT SELECT ON hv TO other;
+        CREATE COLLATION hidden.co FROM "C"; CREATE TEXT SEARCH CONFIGURATION hidden.ts (COPY = english); CREATE TABLE hidden.t (x int);
+        CREATE TEXT SEARCH DICTIONARY hidden.di (TEMPLATE = simple); CREATE TEXT SEARCH CONFIGURATION public.mine (COPY = hidden.ts);
+        CREATE OPERATOR hidden.<<< (FUNCTION = int4lt, LEFTARG = int, RIGHTARG = int);
+        ALTER OPERATOR hidden.<<< (int, int) OWNER TO other; ALTER COLLATION hidden.co OWNER TO other;
+        ALTER TEXT SEARCH CONFIGURATION public.mine OWNER TO other; ALTER TEXT SEARCH DICTIONARY hidden.di OWNER TO other;
+        ALTER TABLE h ADD n int, ADD w text COLLATE hidden.co CHECK (w > '' COLLATE hidden.co),
+            ADD v tsvector GENERATED ALWAYS AS (to_tsvector('hidden.ts', w)) STORED;
+        CREATE UNIQUE INDEX ON h (w COLLATE hidden.co); CREATE INDEX ON h (length(to_tsvector('hidden.ts', w)));
+        CREATE VIEW hw AS SELECT ts_lexize('hidden.di', 'a' COLLATE hidden.co); GRANT SELECT ON hw TO other""")
+    named = ["SELECT '(1)'::hidden.pair", "SELECT hidden.mood('a')", "ALTER TABLE h ADD c text DEFAULT 'a'::hidden.mood::text",
+             "SELECT 'a' COLLATE hidden.co", "INSERT INTO h DEFAULT VALUES ON CONFLICT (w COLLATE hidden.co) DO NOTHING",
+             "CREATE TABLE u (a text COLLATE hidden.co)", "ALTER TABLE h ADD c text COLLATE hidden.co",
+             "CREATE INDEX ON h (w COLLATE hidden.co)", "CREATE DOMAIN u text COLLATE hidden.co", "CREATE COLLATION u FROM hidden.co",
+             "CREATE VIEW u AS SELECT 'a' COLLATE hidden.co", "ALTER COLLATION hidden.co OWNER TO other",
+             "SELECT to_tsvector('hidden.ts', 'a')", "SELECT ts_lexize('hidden.di', 'a')", "SELECT 'hidden.ts'::regconfig",
+             "CREATE INDEX ON h USING gin (to_tsvector('hidden.ts', w))", "CREATE VIEW u AS SELECT to_tsvector('hidden.ts', 'a')",
+             "CREATE TABLE u AS SELECT to_tsvector('hidden.ts', 'a')", "CREATE TEXT SEARCH CONFIGURATION u (COPY = hidden.ts)",
+             "ALTER TEXT SEARCH CONFIGURATION public.mine ALTER MAPPING FOR word WITH hidden.di",
+             "ALTER TEXT SEARCH DICTIONARY hidden.di (accept = false)", "DROP OPERATOR hidden.<<< (int, int)",
+             "CREATE AGGREGATE u(int) (SFUNC = int4smaller, STYPE = int, SORTOP = OPERATOR(hidden.<<<))",
+             "ALTER TABLE h ALTER n TYPE tsvector USING to_tsvector('hidden.ts'::regconfig, w)",
+             "CREATE TABLE u (c regconfig DEFAULT 'hidden.ts')", "CREATE FUNCTION u(hidden.t.x%TYPE) RETURNS int RETURN 1",
+             *(f"DO 'DECLARE x {declared}; BEGIN END'"
+               for declared in ("hidden.t%ROWTYPE", "hidden.t.x%TYPE", "hidden.mood", "text COLLATE hidden.co"))]
     stored = ["INSERT INTO h DEFAULT VALUES", "TABLE hv", "SELECT hf()", "ALTER TABLE h ADD r float8 DEFAULT random()",
               "SELECT pg_get_viewdef('hv'), pg_get_functiondef('hf'::regproc), 'hidden.mood'::regtype",
               "SELECT pg_get_expr(adbin, adrelid) FROM pg_attrdef", "SELECT pg_get_constraintdef(oid) FROM pg_constraint",
-              "SELECT pg_get_indexdef(indexrelid) FROM pg_index", "CREATE TABLE u (LIKE h INCLUDING ALL)"]
+              "SELECT pg_get_indexdef(indexrelid) FROM pg_index", "CREATE TABLE u (LIKE h INCLUDING ALL)", "TABLE hw", "REINDEX TABLE h",
+              "SELECT to_tsvector('public.mine', w) FROM h ORDER BY w", "ALTER TABLE h RENAME w TO x"]
     for sql in named + stored:
         ours.conn.notices.clear()
         if sql in named:
             expect(ours.attempt("other", f"SET LOCAL sherd.strict_sql = on; {sql}") == "0A000", f"strict: {sql}")
         expect(ours.attempt("other", sql) == "ok", sql)
         expect(any("without USAGE" in n for n in ours.conn.notices) == (sql in named), f"{sql}: {ours.conn.notices}")
+    for sql in "COMMENT ON COLLATION hidden.co IS ''", "DROP TEXT SEARCH DICTIONARY hidden.di":  # These are another role's.
+        expect(ours.attempt("owner", f"SET LOCAL sherd.strict_sql = on; {sql}") == "42501", f"strict: {sql}")
 
 
 def check_maintenance(ours):

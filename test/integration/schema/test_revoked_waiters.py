@@ -85,6 +85,26 @@ OBJECT_LOSSES = (
     ("TABLE t", "GRANT SELECT ON t TO actor; ALTER ROLE actor BYPASSRLS; DROP POLICY own ON t; ALTER TABLE t ENABLE ROW LEVEL SECURITY",
      "ALTER ROLE actor NOBYPASSRLS"),
 )
+# An object, how it is made so that t depends on it, and the statement if that is not its DROP. PostgreSQL locks the object before the
+# table, so it is no oracle here.
+FUNCTION = "CREATE FUNCTION f(int) RETURNS int IMMUTABLE RETURN 1; ALTER TABLE t ADD CHECK (f(n) > 0)"
+LOST_OBJECTS = (
+    ("FUNCTION f", FUNCTION, ""),
+    ("FUNCTION f", FUNCTION, "DROP OWNED BY maker CASCADE"),
+    ("OPERATOR === (int, int)",
+     "CREATE OPERATOR === (FUNCTION = int4eq, LEFTARG = int, RIGHTARG = int); ALTER TABLE t ADD CHECK (n === 1)", ""),
+    ("AGGREGATE a(int)", "CREATE AGGREGATE a(int) (SFUNC = int4pl, STYPE = int); CREATE POLICY a ON t USING ((SELECT a(1)) > 0)", ""),
+    ("TYPE e", "CREATE TYPE e AS ENUM (); ALTER TABLE t ADD e e", ""),
+    ("TYPE e", """CREATE TYPE e AS ENUM ('a'); CREATE FUNCTION f(e) RETURNS int IMMUTABLE RETURN 1; CREATE CAST (e AS int) WITH FUNCTION f;
+                  ALTER TABLE t ADD e e CHECK (e::int > 0)""", "DROP CAST (e AS int) CASCADE"),
+    ("COLLATION c", 'CREATE COLLATION c FROM "C"; ALTER TABLE t ADD c text COLLATE c', ""),
+    ("TEXT SEARCH CONFIGURATION c",
+     "CREATE TEXT SEARCH CONFIGURATION c (COPY = simple); ALTER TABLE t ADD c tsvector DEFAULT to_tsvector('c', '')", ""),
+    ("SEQUENCE q", "ALTER TABLE t ALTER n SET DEFAULT nextval('q')", ""),
+    ("SCHEMA other", "CREATE DOMAIN other.d int; ALTER TABLE t ADD o other.d", ""),
+    ("PUBLICATION pub", "ALTER PUBLICATION pub ADD TABLE t", ""),
+    ("PUBLICATION pub", "ALTER TABLE t OWNER TO actor", "ALTER PUBLICATION pub ADD TABLE t"),
+)
 # These name no table, or only in the statements that they contain.
 WITHOUT_TABLE = re.compile(r".*(DB|DATABASE|ROLE|PRIVILEGES|ENUM|EVENT_TRIG|EXTENSION|FUNCTION|OPERATOR|SUBSCRIPTION).*|SEC_LABEL|DEFINE|"
                            r"ALTER_(OWNER|STATS|SYSTEM|TS.*)|CREATE_(CAST|DOMAIN|RANGE|SCHEMA)|COMPOSITE_TYPE")
@@ -96,7 +116,7 @@ class Trial(Play):
     def __init__(self, ports, is_sherd):
         super().__init__(ports)
         self.port, self.is_sherd, self.is_used = ports[1], is_sherd, True
-        self.setup("""CREATE ROLE heir; CREATE ROLE keeper IN ROLE heir; CREATE ROLE bystander; CREATE ROLE actor;
+        self.setup("""CREATE ROLE heir; CREATE ROLE keeper IN ROLE heir; CREATE ROLE bystander; CREATE ROLE actor; CREATE ROLE maker;
                       GRANT CREATE ON DATABASE sherd TO PUBLIC; GRANT ALL ON DATABASE sherd TO bystander;
                       REVOKE TEMPORARY ON DATABASE sherd FROM PUBLIC""")
 
@@ -162,6 +182,22 @@ def check_object_privileges(ours, theirs):
         expect_as_postgres(seen[0], seen[1])
 
 
+def check_lost_objects(p):
+    """While the statement waits for t, on which the role loses nothing, the object gets another owner or the role leaves its owner."""
+    for thing, definition, sql in LOST_OBJECTS:
+        sql = sql or f"DROP {thing} CASCADE"
+        losses = ["REVOKE maker FROM actor", f"ALTER {thing} OWNER TO heir"]
+        for loss in losses[:1] if "SCHEMA" in thing else losses:  # A schema is locked first.
+            p.is_used = True
+            p.begin("LOCK t", f"GRANT maker TO actor; {definition}; ALTER {thing} OWNER TO maker")
+            expect(p.run("b", sql) == "waits", f"{sql} has not waited")
+            p.sessions["a"].send(f"{loss}; COMMIT")
+            expect(p.sessions["a"].result(lambda pid: False) == "ok", loss)
+            got = p.sessions["b"].result(lambda pid: False)
+            print(f"{sql} | {loss}: {got}", flush=True)
+            expect(got == "42501", "it was not stopped")
+
+
 def main():
     rows = (pathlib.Path(__file__).parents[3] / "router/analyze/schema_changes.h").read_text()
     missing = [kind for kind in re.findall(r"X\(([A-Z_]+),", rows) if kind not in STATEMENTS and not WITHOUT_TABLE.fullmatch(kind)]
@@ -177,6 +213,7 @@ def main():
             waited = [check(ours, theirs, sql, holder, name) for holder in holders for name in (LOSSES if has_all else [next(names)])]
             expect(any(waited) or sql.startswith(NEVER_WAIT), f"{sql} has not waited")
         check_object_privileges(ours, theirs)
+        check_lost_objects(ours)
     return 0
 
 
