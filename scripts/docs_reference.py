@@ -106,7 +106,7 @@ def settings_page(settings: Rows, mentions: Mentions) -> str:
         who = {"user": "anybody", "internal": "nobody"}.get(context, context)
         rows[name] = [code(default) + (f" ({unit})" if unit else ""), values, who, mark or ""]
     # These are stored like settings, but pg_settings does not list them.
-    parts = re.search(r"parts\[\] = \{(.*?)\}", (ROOT / "router/catalog/placement_rule.c").read_text(), re.S)
+    parts = re.search(r"parts\[\] = \{(.*?)\}", (ROOT / "router/catalog/placement/placement_rule.c").read_text(), re.S)
     if parts is None:
         raise Undescribed("the parts of a placement rule were not found")
     for part in re.findall(r'"(\w+)"', parts[1]):

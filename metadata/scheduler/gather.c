@@ -148,7 +148,7 @@ static struct shard_owner owner_of_table(struct meta_sched *m, uint32_t table_id
         return owner;
     }
     for (size_t i = 0; i < t->n_indexes; i++) {
-        if (t->indexes[i]->index_id == get_u32(start.data + 4)) {
+        if (sched_index_head(t, i) == get_u32(start.data + 4)) {
             owner.is_bucket = (i == 0 ? t->hash_buckets : t->indexes[i]->hash_buckets) > 0;
         }
     }

@@ -83,7 +83,7 @@ static enum border border_of(const struct pair *p)
     }
     uint32_t index_id = get_u32(key.data + 4);
     for (size_t i = 0; i < t->n_indexes; i++) {
-        if (t->indexes[i]->index_id == index_id) {
+        if (sched_index_head(t, i) == index_id) {
             uint32_t buckets = i == 0 ? t->hash_buckets : t->indexes[i]->hash_buckets;
             return buckets > 0 && key.len == SCHED_BUCKET_KEY_BYTES ? BORDER_BUCKET : BORDER_PLAIN;
         }

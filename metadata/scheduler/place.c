@@ -342,12 +342,12 @@ static bool is_reference(const Sherd__V1__ShardDesc *d)
     return d->placement == SHERD__V1__PLACEMENT__PLACEMENT_REFERENCE;
 }
 
-/* The shard of a reference table that was dropped. */
+/* The shard of a table that was dropped, or is no reference table any more. */
 static bool has_lost_table(const struct place *p, const Sherd__V1__ShardDesc *d)
 {
     return is_reference(d) &&
-           (d->range == NULL || d->range->start.len != 4 ||
-            !sched_table_exists(p->sched->server, get_u32(d->range->start.data)));
+           (d->range == NULL || d->range->start.len < 4 ||
+            !sched_table_is_reference(p->sched->server, get_u32(d->range->start.data)));
 }
 
 static size_t count_on(const struct place *p, uint64_t node_id)

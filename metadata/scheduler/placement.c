@@ -158,6 +158,23 @@ struct placement_rule placement_of_table(const Sherd__V1__TableDesc *t)
     return rule_among(t->options, t->n_options, "");
 }
 
+char **placement_as_options(struct arena *a, const struct placement_rule *r, size_t *out_count)
+{
+    char **options = ARENA_ARRAY(a, char *, 3);
+    size_t count = 0;
+    if (r->regions != NULL) {
+        options[count++] = arena_printf(a, "regions=%s", r->regions);
+    }
+    if (r->replicas != 0) {
+        options[count++] = arena_printf(a, "replicas=%u", r->replicas);
+    }
+    if (r->leader_region != NULL) {
+        options[count++] = arena_printf(a, "leader_region=%s", r->leader_region);
+    }
+    *out_count = count;
+    return options;
+}
+
 struct placement_rule placement_of_settings(const Sherd__V1__AccessDesc *settings)
 {
     return settings != NULL

@@ -149,16 +149,16 @@ static bool read_table(void *ctx, struct omap_entry *e)
     const Sherd__V1__SchemaDesc *schema =
         meta_read(x->map, meta_key_in(a, META_PREFIX_SCHEMA, t->schema_id, 4),
                   &sherd__v1__schema_desc__descriptor, a);
-    r->tables[r->table_count++] =
-        (struct table_facts){.id = id,
-                             .database_id = t->database_id,
-                             .parent_id = t->parent_id,
-                             .colocate_with = t->colocate_with,
-                             .revision = e->mod_revision,
-                             .has_rows = t->n_indexes > 0 && t->partition_key == NULL &&
-                                         (t->view_sql[0] == '\0' || t->materialized != 0) &&
-                                         (schema == NULL || schema->temp_node == 0),
-                             .own = copy_rule(r->arena, placement_of_table(t))};
+    r->tables[r->table_count++] = (struct table_facts){
+        .id = id,
+        .database_id = t->database_id,
+        .parent_id = t->parent_id,
+        .colocate_with = t->colocate_with != 0 ? t->colocate_with : t->colocate_later_id,
+        .revision = e->mod_revision,
+        .has_rows = t->n_indexes > 0 && t->partition_key == NULL &&
+                    (t->view_sql[0] == '\0' || t->materialized != 0) &&
+                    (schema == NULL || schema->temp_node == 0),
+        .own = copy_rule(r->arena, placement_of_table(t))};
     return true;
 }
 

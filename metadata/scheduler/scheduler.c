@@ -204,13 +204,13 @@ bool sched_may_balance(struct meta_server *s)
     return omap_get(&s->fsm.map, slice_str(META_KEY_BALANCE)) == NULL;
 }
 
-bool sched_table_exists(struct meta_server *s, uint32_t table_id)
+bool sched_table_is_reference(struct meta_server *s, uint32_t table_id)
 {
-    struct buf key = {0};
-    meta_key(&key, META_PREFIX_TABLE, table_id, 4);
-    bool exists = omap_get(&s->fsm.map, buf_slice(&key)) != NULL;
-    buf_deinit(&key);
-    return exists;
+    SCOPED_ARENA(a);
+    const Sherd__V1__TableDesc *t =
+        meta_read(&s->fsm.map, meta_key_in(a, META_PREFIX_TABLE, table_id, 4),
+                  &sherd__v1__table_desc__descriptor, a);
+    return t != NULL && t->sharding == SHERD__V1__SHARDING__SHARDING_REFERENCE;
 }
 
 /* ---- calls ---- */

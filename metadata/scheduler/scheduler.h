@@ -280,8 +280,15 @@ struct status *sched_decide(struct fiber *f, struct meta_sched *m,
 void sched_batch_shard(struct meta_batch *b, const Sherd__V1__ShardDesc *d);
 /* Not after `sherd shard balance off`. */
 bool sched_may_balance(struct meta_server *s);
-/* The catalog has the table. */
-bool sched_table_exists(struct meta_server *s, uint32_t table_id);
+/* It is false also for a table that has been dropped. */
+bool sched_table_is_reference(struct meta_server *s, uint32_t table_id);
+/* The index id that follows the table's id in the keys of its index number i. A table that was rewritten in
+ * shared buckets keeps the id that they were made for. */
+static inline uint32_t sched_index_head(const Sherd__V1__TableDesc *t, size_t i)
+{
+    return i == 0 && t->colocate_with == 0 && t->colocate_index != 0 ? t->colocate_index
+                                                                     : t->indexes[i]->index_id;
+}
 
 /* Removes the job; no error when it is gone. */
 struct status *sched_job_drop(struct fiber *f, struct meta_sched *m,

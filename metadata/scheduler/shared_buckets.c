@@ -10,8 +10,8 @@ enum { INDEX_HEAD = 4 + 4, BUCKET_HEAD = INDEX_HEAD + 2 }; /* sql/codec.h */
 
 struct group_of_tables {
     uint32_t table_id;
-    uint32_t index_id, buckets; /* 0: no table is co-located with it */
-    uint32_t moving_to;
+    uint32_t index_id, buckets, moving_to;
+    bool has_guests; /* Other tables lie in its buckets, or are being moved there. */
 };
 
 static bool see_table(void *ctx, struct omap_entry *e)
@@ -24,13 +24,8 @@ static bool see_table(void *ctx, struct omap_entry *e)
         return true;
     }
     const Sherd__V1__TableDesc *t = message;
-    if (t->id == g->table_id) {
-        g->moving_to = t->moving_to;
-    } else if (t->colocate_with == g->table_id && g->table_id != 0) {
-        g->index_id = t->colocate_index != 0 ? t->colocate_index : 1;
-        g->buckets = t->hash_buckets;
-    }
-    return true;
+    g->has_guests = t->colocate_with == g->table_id || t->moving_near == g->table_id;
+    return !g->has_guests;
 }
 
 static struct group_of_tables tables_at(const struct omap *map, struct slice key)
@@ -39,7 +34,10 @@ static struct group_of_tables tables_at(const struct omap *map, struct slice key
     struct group_of_tables g = {.table_id = key.len >= BUCKET_HEAD ? get_u32(key.data) : 0};
     const Sherd__V1__TableDesc *t = meta_read(map, meta_key_in(a, META_PREFIX_TABLE, g.table_id, 4),
                                               &sherd__v1__table_desc__descriptor, a);
-    if (t != NULL && t->sharding == SHERD__V1__SHARDING__SHARDING_HASH) {
+    if (t != NULL && t->sharding == SHERD__V1__SHARDING__SHARDING_HASH && t->colocate_with == 0) {
+        g.index_id = sched_index_head(t, 0);
+        g.buckets = t->hash_buckets;
+        g.moving_to = t->moving_to;
         omap_scan_prefix(map, slice_str(META_PREFIX_TABLE), see_table, &g);
     }
     return g;
@@ -48,7 +46,7 @@ static struct group_of_tables tables_at(const struct omap *map, struct slice key
 bool bucket_is_shared(const struct omap *map, struct slice key)
 {
     struct group_of_tables g = tables_at(map, key);
-    return g.index_id != 0 &&
+    return g.has_guests &&
            (get_u32(key.data + 4) == g.index_id || get_u32(key.data + 4) == g.moving_to);
 }
 
@@ -91,7 +89,7 @@ struct status *buckets_grow(struct fiber *f, struct meta_sched *m, struct slice 
     const struct omap *map = &m->server->fsm.map;
     struct group_of_tables g = tables_at(&m->server->fsm.map, key);
     struct weighing w = {.m = m};
-    if (g.index_id == 0 || g.index_id != get_u32(key.data + 4) || g.buckets >= META_BUCKETS_MAX ||
+    if (!g.has_guests || g.index_id != get_u32(key.data + 4) || g.buckets >= META_BUCKETS_MAX ||
         upgrade_version(map) < version_of(FEATURE_RESHARD)) {
         return NULL;
     }

@@ -26,6 +26,7 @@
 #include "base/check.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "base/scoped.h"
 #include "borders.h"
 #include "gather.h"
 #include "keys.h"
@@ -410,58 +411,60 @@ struct slice split_border_near(const struct omap *map, struct slice start, struc
 struct reference_op {
     struct meta_op op;
     const Sherd__V1__JobDesc *job;
-    struct slice key; /* first of the table */
+    struct slice rows, end; /* where the table's rows begin, and where its keys end */
     struct arena *arena;
 };
 
-/* The table's shard gets its placement, and the job goes. */
+/* The table's shards get their placement, and the job goes. It has several if it was split before it became a
+ * reference table. Those before its rows are empty buckets of an earlier form. */
 static struct status *reference_evaluate(struct meta_op *base, struct meta_batch *b)
 {
     struct reference_op *op = CONTAINER_OF(base, struct reference_op, op);
-    Sherd__V1__ShardDesc *d;
-    TRY(shard_at(&b->work, op->key, op->arena, &d));
-    struct buf key = {0};
-    if (slice_eq(pb_slice(d->range->start), op->key)) {
-        d->placement = SHERD__V1__PLACEMENT__PLACEMENT_REFERENCE;
-        d->epoch++;
-        meta_key_shard(&key, op->key);
-        meta_batch_put(b, buf_slice(&key), pb_pack_in(d, op->arena));
-        buf_clear(&key);
+    SCOPED_BUF(key);
+    for (struct slice at = op->rows; at.len > 0 && slice_cmp(at, op->end) < 0;) {
+        Sherd__V1__ShardDesc *d;
+        TRY(shard_at(&b->work, at, op->arena, &d));
+        at = sched_end_of(d);
+        if (d->range->start.len >= 4 && get_u32(d->range->start.data) == op->job->table_id) {
+            d->placement = SHERD__V1__PLACEMENT__PLACEMENT_REFERENCE;
+            d->epoch++;
+            meta_key_shard(&key, sched_start_of(d));
+            meta_batch_put(b, buf_slice(&key), pb_pack_in(d, op->arena));
+            buf_clear(&key);
+        }
     }
     meta_key(&key, META_PREFIX_JOB, op->job->id, 8);
     meta_batch_delete(b, buf_slice(&key));
-    buf_deinit(&key);
     return NULL;
 }
 
 static struct status *job_reference(struct fiber *f, struct meta_sched *m,
                                     const Sherd__V1__JobDesc *job, struct arena *a)
 {
-    if (!sched_table_exists(m->server, job->table_id)) {
+    if (!sched_table_is_reference(m->server, job->table_id)) {
         return sched_job_drop(f, m, job->id);
     }
-    struct buf start = {0};
-    struct buf end = {0};
-    buf_put_u32(&start, job->table_id);
-    buf_put_u32(&end, job->table_id + 1);
-    struct status *st = split_do(f, m, buf_slice(&end), 0, 0, a);
-    if (st == NULL) {
-        st = split_do(f, m, buf_slice(&start), 0, 0, a);
-    }
-    if (st == NULL) {
-        struct reference_op *op = meta_op_create(sizeof(*op), reference_evaluate);
-        op->job = job;
-        op->key = arena_copy(a, buf_slice(&start));
-        op->arena = a;
-        st = meta_submit(f, m->server, &op->op);
-        if (st == NULL) {
-            mem_free(op);
-            st = sched_check(f, m);
+    struct slice rows = meta_key_in(a, "", (uint64_t)job->table_id << 32U | job->index_id, 8);
+    struct slice end = meta_key_in(a, "", job->table_id + 1, 4);
+    TRY(split_do(f, m, end, 0, 0, a));
+    TRY(split_do(f, m, slice_make(rows.data, 4), 0, 0, a));
+    for (struct slice at = rows; at.len > 0 && slice_cmp(at, end) < 0;) {
+        const struct sched_shard *ss = sched_shard_at(m, at);
+        if (ss == NULL ||
+            ss->is_busy) { /* A split or merge that is under way would undo the placement. */
+            return status_new(CONFLICT, "a shard of table %" PRIu32 " is being changed",
+                              job->table_id);
         }
+        at = sched_end_of(ss->desc);
     }
-    buf_deinit(&start);
-    buf_deinit(&end);
-    return st;
+    struct reference_op *op = meta_op_create(sizeof(*op), reference_evaluate);
+    op->job = job;
+    op->rows = rows;
+    op->end = end;
+    op->arena = a;
+    TRY(meta_submit(f, m->server, &op->op));
+    mem_free(op);
+    return sched_check(f, m);
 }
 
 /* Gives the empty keys a shard of their own, on the nodes with the fewest replicas. */

@@ -3,12 +3,14 @@
 
 #include "ddl/copy/branch_spans.h"
 #include "ddl/table/alter.h"
+#include "ddl/table/replace_key.h"
 #include "ddl/table/reshard.h"
 #include "schema/branches.h"
 #include "schema/schema_txn_impl.h"
 
 #include "base/buggify.h"
 #include "base/check.h"
+#include "metadata/placement.h"
 
 #include <stdio.h>
 
@@ -40,7 +42,8 @@ static struct status *read_plan(struct ddl *d, struct job_run *run, struct move 
 static bool has_same_form(const Sherd__V1__TableDesc *was, const Sherd__V1__TableDesc *is)
 {
     bool has = is != NULL && is->n_columns == was->n_columns && is->n_indexes == was->n_indexes &&
-               is->parent_id == was->parent_id;
+               is->parent_id == was->parent_id && is->sharding == was->sharding &&
+               is->colocate_with == was->colocate_with;
     for (size_t i = 0; has && i < is->n_columns; i++) {
         has = is->columns[i]->type == was->columns[i]->type &&
               is->columns[i]->dropped == was->columns[i]->dropped;
@@ -51,9 +54,26 @@ static bool has_same_form(const Sherd__V1__TableDesc *was, const Sherd__V1__Tabl
     return has;
 }
 
-static bool gets_key(const struct moving *t)
+static struct status *overtaken(const struct moving *t)
 {
-    return t->old->hidden_primary_key != t->fresh->hidden_primary_key;
+    return status_sql(INVALID, MOVE_OVERTAKEN,
+                      "table \"%s\" was changed while its rows were being moved", t->old->name);
+}
+
+/* The new key needs its name, and nothing may have come to rely on the old one. */
+static struct status *check_new_key(struct ddl *d, const struct moving *t,
+                                    const Sherd__V1__TableDesc *is)
+{
+    const char *name = t->fresh->indexes[0]->name;
+    bool is_needed = false;
+    if (!is->hidden_primary_key) {
+        TRY(key_has_dependents(d, is, &is_needed));
+        is_needed |=
+            is->indexes[0]->is_replica_identity || is->n_heirs > 0 || colocation_concerns(d, is);
+    }
+    bool keeps_name = !is->hidden_primary_key && strcmp(is->indexes[0]->name, name) == 0;
+    return is_needed || (!keeps_name && relation_exists(d, is->schema_id, name)) ? overtaken(t)
+                                                                                 : NULL;
 }
 
 /* The job can outlive its statement, so it checks the privileges itself. */
@@ -68,6 +88,15 @@ static struct status *check_owner(const struct ddl *d, const struct move *m)
     return acl_need_owner(a, acl_of_table(d->catalog, t));
 }
 
+/* Whether the buckets that a table is joining are still those of its new host, and can take it. */
+static bool has_host(struct ddl *d, const struct moving *t)
+{
+    const Sherd__V1__TableDesc *host = catalog_table_by_id(d->catalog, t->fresh->colocate_with);
+    struct placement_rule own = placement_of_table(table_now(d, t->old->id));
+    return host != NULL && table_row_head(host) == table_home(t->fresh) &&
+           host->colocate_with == 0 && !placement_is_set(&own);
+}
+
 static struct status *check_fit(struct ddl *d, const struct move *m)
 {
     struct move now;
@@ -75,11 +104,10 @@ static struct status *check_fit(struct ddl *d, const struct move *m)
     for (const struct moving *t = m->v; t < m->v + m->n; t++) {
         const Sherd__V1__TableDesc *is = catalog_table_by_id(d->catalog, t->old->id);
         if (now.n != m->n || !has_same_form(t->old, is) ||
-            (gets_key(t) && relation_exists(d, is->schema_id, t->fresh->indexes[0]->name))) {
-            return status_sql(INVALID, MOVE_OVERTAKEN,
-                              "table \"%s\" was changed while its rows were being moved",
-                              t->old->name);
+            (t == m->v && t->fresh->colocate_with != 0 && !has_host(d, t))) {
+            return overtaken(t);
         }
+        TRY(move_changes_key(t) ? check_new_key(d, t, is) : NULL);
     }
     return check_owner(d, m);
 }
@@ -94,16 +122,21 @@ struct status *move_check(struct fiber *f, struct job_run *run)
 
 /* ---- rounds ---- */
 
-/* Those of the first table hold the rows of the others too. */
-static const struct key_span *new_ranges(struct ddl *d, const struct move *m)
+static const struct key_span *new_ranges(struct ddl *d, const struct moving *t, int *out_n)
 {
-    struct key_span *ranges = ARENA_ARRAY(d->a, struct key_span, m->n);
-    for (int i = 0; i < m->n; i++) {
-        const Sherd__V1__TableDesc *t = m->v[i].fresh;
-        ranges[i].start = key_id8(d, "", (uint64_t)t->id << 32 | t->indexes[0]->index_id);
-        ranges[i].end = key_id8(d, "", (uint64_t)t->id << 32 | t->next_index_id);
+    return table_index_ranges(d->a, t->fresh, t->fresh->indexes[0]->index_id,
+                              t->fresh->next_index_id, out_n);
+}
+
+/* Shards refuse the job's writes below this version from now on. */
+static struct status *fence_copy(struct ddl *d, const struct move *m, uint64_t version)
+{
+    for (const struct moving *t = m->v; t < m->v + m->n; t++) {
+        int n = 0;
+        const struct key_span *ranges = new_ranges(d, t, &n);
+        TRY(fence_ranges(d, m->run->job->move->fence_id, version, NULL, ranges, n));
     }
-    return ranges;
+    return NULL;
 }
 
 /* Ends the round that is stored, or the first copy. */
@@ -155,9 +188,9 @@ static struct status *put_table(struct ddl *d, const struct moving *t)
 {
     const Sherd__V1__TableDesc *now = table_now(d, t->old->id);
     Sherd__V1__TableDesc *next;
-    uint32_t old_first = UINT32_MAX;
     TRY(copy_table(d, now, &next));
-    if (gets_key(t)) {
+    if (move_changes_key(t)) {
+        TRY(check_new_key(d, t, now));
         rekey_descriptor(d, next, t->fresh->indexes[0]);
     }
     if (!has_same_options(t->old, t->fresh)) {
@@ -166,23 +199,34 @@ static struct status *put_table(struct ddl *d, const struct moving *t)
     }
     next->sharding = t->fresh->sharding;
     next->hash_buckets = t->fresh->hash_buckets;
+    next->hash_columns = t->fresh->hash_columns;
+    next->colocate_with = t->fresh->colocate_with;
     next->colocate_index = t->fresh->colocate_index;
-    next->moving_to = 0;
+    next->colocate_later_id = t->fresh->colocate_later_id;
+    next->moving_to = next->moving_near = 0;
     for (size_t i = 0; i < next->n_indexes; i++) {
-        old_first = now->indexes[i]->index_id < old_first ? now->indexes[i]->index_id : old_first;
+        next->indexes[i]->is_colocated = t->fresh->indexes[i]->is_colocated;
         next->indexes[i]->index_id = t->fresh->indexes[i]->index_id;
         next->indexes[i]->usable_from = INDEX_USABLE_BY_MAKER;
     }
     ASSERT(next->next_index_id >= t->fresh->next_index_id);
     TRY(move_references(d, now, next));
-    schema_wipe(d->schema, now->id, old_first, t->old->next_index_id);
+    if (next->colocate_with != 0 && next->colocate_with != now->colocate_with) {
+        TRY(ddl_touch(d, table_now(d, next->colocate_with)));
+    }
+    TRY(next->sharding != now->sharding && !move_splits_first(t) ? sharding_request_anew(d, next)
+                                                                 : NULL);
+    rewrite_wipe_old(d, now, next, t->old->next_index_id);
     return commit_table(d, next);
 }
 
-/* All at once, with those whose foreign keys name their indexes. */
+/* All at once, with a new host and with those whose foreign keys name their indexes. */
 static struct status *lock_tables(struct ddl *d, const struct move *m)
 {
     TRY(check_fit(d, m));
+    if (m->v[0].fresh->colocate_with != 0) {
+        ddl_compare(d, key_id4(d, "table/", m->v[0].fresh->colocate_with));
+    }
     for (int i = 0; i < m->n; i++) {
         const Sherd__V1__TableDesc *t = table_now(d, m->v[i].old->id);
         ddl_compare(d, key_id4(d, "table/", t->id));
@@ -290,8 +334,7 @@ static struct status *do_move(struct fiber *f, struct job_run *run)
     TRY(meta_timestamp(f, d.router->meta, &m.version));
     job->to = is_first ? m.version : job->to;
     TRY(job_note(f, run));
-    TRY(is_first ? NULL
-                 : fence_ranges(&d, job->move->fence_id, m.version, NULL, new_ranges(&d, &m), m.n));
+    TRY(is_first ? NULL : fence_copy(&d, &m, m.version));
     TRY(finish_round(&d, &m));
     return switch_over(f, &m);
 }
@@ -312,16 +355,24 @@ struct status *move_undo(struct fiber *f, struct job_run *run)
     SCOPED_CHANGE(d, f, run->router);
     struct move m;
     TRY(read_plan(&d, run, &m));
-    const struct key_span *ranges = new_ranges(&d, &m);
-    TRY(fence_ranges(&d, run->job->move->fence_id, UINT64_MAX, NULL, ranges, m.n));
-    TRY(wipe_ranges(&d, ranges, m.n));
+    TRY(fence_copy(&d, &m, UINT64_MAX));
+    for (const struct moving *t = m.v; t < m.v + m.n; t++) {
+        int n = 0;
+        const struct key_span *ranges = new_ranges(&d, t, &n);
+        TRY(t->fresh->colocate_with != 0 && bug_on(BUG_MOVE_LEAVES_KEYS)
+                ? NULL
+                : wipe_ranges(&d, ranges, n));
+    }
     ddl_refresh_catalog(&d);
-    const Sherd__V1__TableDesc *t = catalog_table_by_id(d.catalog, m.v[0].old->id);
-    if (t != NULL && t->changing_job == 0) { /* its empty buckets may be merged */
-        Sherd__V1__TableDesc next = *t;
-        next.moving_to = 0;
-        ddl_compare(&d, key_id4(&d, "table/", t->id));
-        ddl_put(&d, key_id4(&d, "table/", t->id), &next);
+    for (int i = 0; i < m.n; i++) {
+        const Sherd__V1__TableDesc *t = catalog_table_by_id(d.catalog, m.v[i].old->id);
+        if (t != NULL && t->changing_job == 0 &&
+            t->moving_to == m.v[i].fresh->indexes[0]->index_id) {
+            Sherd__V1__TableDesc next = *t; /* Its empty buckets may be merged. */
+            next.moving_to = next.moving_near = 0;
+            ddl_compare(&d, key_id4(&d, "table/", t->id));
+            ddl_put(&d, key_id4(&d, "table/", t->id), &next);
+        }
     }
     return job_end(&d, run);
 }

@@ -42,8 +42,9 @@ static struct status *copier_open(struct ddl *d, struct move *m, const struct mo
     o.router = d->router;
     o.ctx = c;
     refill_open(&c->out, o, t->fresh, m->run->job->move->fence_id, m->version);
-    if (t->old->hidden_primary_key != t->fresh->hidden_primary_key) {
-        c->out.duplicate = duplicate; /* two rows are never equal: they keep their hidden key */
+    if (move_changes_key(t)) {
+        c->out.duplicate =
+            duplicate; /* Two rows are never equal, because they keep the values of their old key. */
     }
     TRY(entries_open(d, d->a, t->fresh, &c->was));
     return entries_open(d, d->a, t->fresh, &c->is);
@@ -184,8 +185,7 @@ static struct status *copy_table_rows(struct ddl *d, struct copier *c, struct sl
  * Other moves keep the order within each bucket. */
 static struct account *files_for(const struct router *r, const struct moving *t)
 {
-    if (t->old->hidden_primary_key == t->fresh->hidden_primary_key || r->temp == NULL ||
-        r->config->session_temp_mb == 0) {
+    if (!move_changes_key(t) || r->temp == NULL || r->config->session_temp_mb == 0) {
         return NULL;
     }
     struct account *files = account_create(NULL, 0);

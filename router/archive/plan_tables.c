@@ -164,6 +164,9 @@ static void cut_loose(struct planning *p, Sherd__V1__TableDesc *t)
     if (t->colocate_with != 0 && !id_is_taken(p, t->colocate_with)) {
         plan_notice(p, "table \"%s\" is no longer co-located", t->name);
         t->colocate_with = t->colocate_index = t->hash_columns = 0;
+        for (size_t i = 0; i < t->n_indexes; i++) {
+            t->indexes[i]->is_colocated = false;
+        }
     }
     if (t->n_published > 0) {
         plan_notice(p, "table \"%s\" is left out of the publications that named it", t->name);

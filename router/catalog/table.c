@@ -5,8 +5,7 @@
  * Key of a row in an index: table id, index id, [bucket], the index's columns, then the primary
  * key's columns when other rows may have the same values (index_excludes()). The primary index of a
  * hash-sharded table has a bucket, and so has a hash-sharded secondary index: the hash of its leading
- * key columns. Other indexes are sharded by range. A co-located table's rows lie in the buckets of the
- * other table (codec.h), its secondary indexes under its own id.
+ * key columns. Other indexes are sharded by range, unless they lie in shared buckets (colocation.h).
  */
 #include "table.h"
 
@@ -111,7 +110,7 @@ bool index_has_expr(const Sherd__V1__TableDesc *t, uint32_t ordinal)
 
 uint32_t index_buckets(const Sherd__V1__TableDesc *t, const Sherd__V1__IndexDesc *ix)
 {
-    if (!ix->primary) {
+    if (!ix->primary && !ix->is_colocated) {
         return ix->hash_buckets;
     }
     return t->sharding == SHERD__V1__SHARDING__SHARDING_HASH ? t->hash_buckets : 0;
@@ -127,6 +126,7 @@ int index_hash_columns(const Sherd__V1__TableDesc *t, const Sherd__V1__IndexDesc
     if (!index_has_bucket(t, ix)) {
         return 0;
     }
+    ix = ix->is_colocated ? t->indexes[0] : ix;
     uint32_t stated = ix->primary ? t->hash_columns : ix->hash_columns;
     return stated != 0 ? (int)stated : (int)ix->n_columns;
 }
@@ -134,9 +134,8 @@ int index_hash_columns(const Sherd__V1__TableDesc *t, const Sherd__V1__IndexDesc
 static void put_bucket_head(const Sherd__V1__TableDesc *t, const Sherd__V1__IndexDesc *ix,
                             uint32_t bucket, struct buf *out)
 {
-    bool is_colocated = ix->primary && t->colocate_with != 0;
-    uint32_t theirs = t->colocate_index != 0 ? t->colocate_index : 1;
-    key_prefix(out, is_colocated ? t->colocate_with : t->id, is_colocated ? theirs : ix->index_id);
+    bool is_colocated = index_is_colocated(t, ix);
+    buf_put_u64(out, is_colocated ? table_home(t) : (uint64_t)t->id << 32U | ix->index_id);
     key_put_bucket(out, (uint16_t)bucket);
     if (is_colocated) {
         key_put_colocated(out, t->id, ix->index_id);
@@ -168,7 +167,7 @@ struct key_span *index_spans(struct arena *a, const Sherd__V1__TableDesc *t,
         } else {
             put_bucket_head(t, ix, (uint32_t)i, &b);
             spans[i].start = arena_copy(a, buf_slice(&b));
-            if (ix->primary && t->colocate_with != 0) {
+            if (index_is_colocated(t, ix)) {
                 bool has_end = key_prefix_end(&b);
                 ASSERT(has_end); /* ids are not all 0xFF */
             } else {
@@ -180,27 +179,6 @@ struct key_span *index_spans(struct arena *a, const Sherd__V1__TableDesc *t,
     buf_deinit(&b);
     *out_n = n;
     return spans;
-}
-
-struct key_span *table_ranges(struct arena *a, const Sherd__V1__TableDesc *t, int *out_n)
-{
-    int n = 0;
-    struct key_span *rows = NULL;
-    if (t->colocate_with != 0) {
-        rows = index_spans(a, t, t->indexes[0], &n);
-    }
-    struct key_span *all = ARENA_ARRAY(a, struct key_span, n + 1);
-    if (n > 0) {
-        memcpy(all, rows, (size_t)n * sizeof(*all));
-    }
-    struct buf b = {0};
-    buf_put_u32(&b, t->id);
-    all[n].start = arena_drain(a, &b);
-    buf_put_u32(&b, t->id + 1);
-    all[n].end = arena_drain(a, &b);
-    buf_deinit(&b);
-    *out_n = n + 1;
-    return all;
 }
 
 struct status *index_prefix_key(const Sherd__V1__TableDesc *t, const Sherd__V1__IndexDesc *ix,

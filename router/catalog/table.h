@@ -2,6 +2,7 @@
 #ifndef ROUTER_CATALOG_TABLE_H
 #define ROUTER_CATALOG_TABLE_H
 
+#include "placement/colocation.h"
 #include "router/env.h"
 #include "sql/codec.h"
 
@@ -43,9 +44,6 @@ void index_head(const Sherd__V1__TableDesc *t, const Sherd__V1__IndexDesc *ix, s
 /* All keys of the index: ascending, disjoint; in the arena. */
 struct key_span *index_spans(struct arena *a, const Sherd__V1__TableDesc *t,
                              const Sherd__V1__IndexDesc *ix, int *out_n);
-/* Where keys of the table may lie: of a co-located one its part of the buckets, and last (as of
- * every table) what begins with its id. */
-struct key_span *table_ranges(struct arena *a, const Sherd__V1__TableDesc *t, int *out_n);
 /* The key of a row in an index: appended to out. */
 struct status *table_index_key(const Sherd__V1__TableDesc *t, const Sherd__V1__IndexDesc *ix,
                                const struct datum *row, struct buf *out) STATUS_MUST_CHECK;

@@ -145,11 +145,8 @@ static const char *remedy(struct checker *c, const struct finding *found)
     case PROBLEM_MISSING_ENTRY:
     case PROBLEM_STALE_ENTRY:
     case PROBLEM_OUTDATED_INDEX:
-        return arena_printf(a, "REINDEX INDEX %s;", in_schema_of(c, t, found->object));
     case PROBLEM_WRONG_ROW_KEY:
-        return t->colocate_with != 0
-                   ? "Copy the table's rows into a new table, and drop this one."
-                   : arena_printf(a, "REINDEX INDEX %s;", in_schema_of(c, t, found->object));
+        return arena_printf(a, "REINDEX INDEX %s;", in_schema_of(c, t, found->object));
     case PROBLEM_MUTABLE_INDEX:
         return "Drop the index, and create one whose result does not depend on the session.";
     case PROBLEM_INDEX_ERROR:

@@ -36,25 +36,24 @@ static void put_key_values(const Sherd__V1__TableDesc *t, const Sherd__V1__Index
 
 void console_describe_key(const struct console_tables *tables, struct slice key, struct buf *out)
 {
-    struct reader r;
-    reader_init(&r, key);
-    const Sherd__V1__TableDesc *t = catalog_table_by_id(tables->catalog, read_u32(&r));
-    if (t == NULL) {
+    struct key_parts x = key_parts_of(tables->catalog, key);
+    if (x.table == NULL) {
         return;
     }
-    buf_printf(out, "%s", t->name);
-    const Sherd__V1__IndexDesc *ix = table_index(t, read_u32(&r));
-    if (ix == NULL) {
+    buf_printf(out, "%s", x.table->name);
+    if (x.index == NULL) {
         return;
     }
-    if (!ix->primary) {
-        buf_printf(out, ", index %s", ix->name);
+    if (!x.index->primary) {
+        buf_printf(out, ", index %s", x.index->name);
     }
-    if (index_has_bucket(t, ix) && reader_left(&r) >= 2) {
-        buf_printf(out, ", bucket %u", read_u16(&r));
+    if (x.bucket >= 0) {
+        buf_printf(out, ", bucket %d", x.bucket);
     }
-    if (reader_left(&r) > 0 && key.data[key.len - reader_left(&r)] != KEY_COLOCATED) {
-        put_key_values(t, ix, &r, out);
+    if (x.columns.len > 0) {
+        struct reader r;
+        reader_init(&r, x.columns);
+        put_key_values(x.table, x.index, &r, out);
     }
 }
 

@@ -32,10 +32,7 @@ static void locate(struct router *r, const struct base_map *bases, struct consol
     SCOPED_BUF(ids);
     SCOPED_ARENA(scratch);
     int count = 0;
-    const struct key_span *ranges = table_ranges(scratch, t->desc, &count);
-    if (t->desc->colocate_with != 0 && t->desc->n_indexes == 1) {
-        count--; /* No key begins with its own id. */
-    }
+    const struct key_span *ranges = table_used_ranges(scratch, t->desc, &count);
     for (int i = 0; i < count; i++) {
         shard_map_scan(r->meta, ranges[i].start, ranges[i].end, add_shard, &ids);
     }

@@ -224,19 +224,11 @@ struct status *check_table_method(const char *name) STATUS_MUST_CHECK;
 
 /* ---- how a table is sharded (sharding.c) ---- */
 #define PRIMARY_INDEX_ID 1u /* of a table with its primary key from the start */
-/* WITH (...). *out_near: the table of colocate_with, or NULL. */
+/* WITH (...) of CREATE TABLE. It leaves the table of colocate_with in colocate_later_id (table/colocate.h). */
 struct status *sharding_options(struct ddl *d, Sherd__V1__TableDesc *t, size_t n,
-                                PgQuery__Node **options,
-                                const Sherd__V1__TableDesc **out_near) STATUS_MUST_CHECK;
-/* Once the primary key is known: places t with near. Nothing when near is NULL. */
-struct status *sharding_colocate(struct ddl *d, Sherd__V1__TableDesc *t,
-                                 const Sherd__V1__TableDesc *near) STATUS_MUST_CHECK;
+                                PgQuery__Node **options) STATUS_MUST_CHECK;
 /* Adds to the change the job that makes the table's shards, if it needs any. */
 void sharding_request(struct ddl *d, const Sherd__V1__TableDesc *t, uint64_t job_id);
-/* A table that is co-located with t; NULL: none. is_gone tells of tables that go too. */
-const Sherd__V1__TableDesc *sharding_dependent(struct ddl *d, const Sherd__V1__TableDesc *t,
-                                               bool (*is_gone)(const void *ctx, uint32_t table_id),
-                                               const void *ctx);
 
 /* ---- work on rows (rows.c) ---- */
 /* Every shard that has keys of the table refuses versions below `version` from now on: all
@@ -276,7 +268,7 @@ struct new_value { /* of a column, over the row's other columns */
     struct expr *value; /* NULL: the hidden key, a new one for each row */
     bool is_added; /* The column is new, and the values after this one may read it. */
 };
-/* Rows of a table that shares its buckets stay where they are. */
+/* Until an upgrade is finished, the rows of a table that shares its buckets stay where they are. */
 bool rewrite_can_move(struct ddl *d, const Sherd__V1__TableDesc *t);
 /* Puts `fresh`, the new form of t, and t's rows in that form. */
 struct status *rewrite_table(struct ddl *d, const Sherd__V1__TableDesc *t,

@@ -297,7 +297,7 @@ struct status *ddl_drop_database(struct ddl *d, const PgQuery__DropdbStmt *s)
         database_keys_delete(d, db->id);
     }
     TRY(check_not_renamed(d, db));
-    schema_wipe(d->schema, NOTIFY_TABLE, db->id, db->id + 1);
+    schema_wipe(d->schema, &(Sherd__V1__TableDesc){.id = NOTIFY_TABLE}, db->id, db->id + 1);
     ddl_delete(d, key_db_name(d, db->name));
     comments_forget(d, CLASS_PG_DATABASE, db->id, 0);
     return ddl_apply(d);

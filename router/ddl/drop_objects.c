@@ -20,6 +20,7 @@
 #include "publication/publication.h"
 #include "routine/define.h"
 #include "search/search.h"
+#include "table/colocate.h"
 #include "table/constraints.h"
 #include "table/statistics.h"
 #include "table/ttl.h"
@@ -189,7 +190,7 @@ static struct status *remove_index(struct ddl *d, Sherd__V1__TableDesc *t, uint3
     t->n_indexes = n;
     ddl_delete(d, key_rel_name(d, t->database_id, t->schema_id, ix->name));
     TRY(commit_table(d, t));
-    schema_wipe(d->schema, t->id, ix->index_id, ix->index_id + 1);
+    schema_wipe(d->schema, t, ix->index_id, ix->index_id + 1);
     return NULL;
 }
 
@@ -250,24 +251,6 @@ static struct status *remove_type_part(struct ddl *d, struct object_ref o)
 
 /* ---- tables and views ---- */
 
-static bool is_in_set(const void *set, uint32_t id)
-{
-    return table_set_has(set, id);
-}
-
-static struct status *refuse_colocated(struct ddl *d, const Sherd__V1__TableDesc *t,
-                                       const struct table_set *all)
-{
-    const Sherd__V1__TableDesc *other = sharding_dependent(d, t, is_in_set, all);
-    if (other == NULL) {
-        return NULL;
-    }
-    struct status *st = status_sql(
-        CONSTRAINT, "2BP01", "cannot drop table %s because other objects depend on it", t->name);
-    st = status_detail(st, "table %s is co-located with table %s", other->name, t->name);
-    return status_hint(st, "Drop %s too, in the same statement or before.", other->name);
-}
-
 /* Takes t out of the lists that the remaining tables keep of their relatives. */
 static struct status *unlink_table(struct ddl *d, const Sherd__V1__TableDesc *t,
                                    const struct table_set *all)
@@ -311,8 +294,8 @@ static struct status *remove_tables(struct ddl *d, const struct table_set *all)
 {
     for (int i = 0; i < all->count; i++) {
         TRY(turn_share(d->f));
-        TRY(refuse_colocated(d, all->tables[i], all));
         TRY(check_nothing_pending(d, all->tables[i], "DROP TABLE"));
+        TRY(colocation_release(d, all->tables[i], all));
         TRY(unlink_table(d, all->tables[i], all));
     }
     for (int i = 0; i < all->count; i++) {
@@ -503,6 +486,41 @@ static struct status *refuse_circle(struct ddl *d, const struct closure *c, stru
     return NULL;
 }
 
+static bool drops_whole(const struct closure *c, uint32_t table_id)
+{
+    for (int i = 0; i < c->n; i++) {
+        if (c->v[i].object.id == table_id && object_is_whole(c->v[i].object)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Taking a table out of the buckets of a dropped one rewrites it, so that needs CASCADE. */
+static struct status *refuse_colocated(struct ddl *d, const struct closure *c)
+{
+    for (int i = 0; i < c->n; i++) {
+        const Sherd__V1__TableDesc *t = catalog_table_by_id(d->catalog, c->v[i].object.id);
+        struct table_set guests = t != NULL && object_is_whole(c->v[i].object)
+                                      ? colocation_guests(d, t, false)
+                                      : (struct table_set){0};
+        for (int k = 0; k < guests.count; k++) {
+            const char *guest = guests.tables[k]->name;
+            if (!drops_whole(c, guests.tables[k]->id)) {
+                struct status *st =
+                    status_sql(CONSTRAINT, "2BP01",
+                               "cannot drop table %s because other objects depend on it", t->name);
+                st = status_detail(st, "table %s is co-located with table %s", guest, t->name);
+                return status_hint(
+                    st,
+                    "Drop %s too, or use DROP ... CASCADE to move its rows to shards of its own.",
+                    guest);
+            }
+        }
+    }
+    return NULL;
+}
+
 static struct status *drop(struct ddl *d, const struct object_ref *targets, int ntargets,
                            PgQuery__DropBehavior behavior, bool keeps_target)
 {
@@ -511,6 +529,7 @@ static struct status *drop(struct ddl *d, const struct object_ref *targets, int 
     TRY(find_locked_closure(d, &env, targets, ntargets,
                             behavior == PG_QUERY__DROP_BEHAVIOR__DROP_CASCADE, &c));
     TRY(refuse_circle(d, &c, targets[0]));
+    TRY(behavior == PG_QUERY__DROP_BEHAVIOR__DROP_CASCADE ? NULL : refuse_colocated(d, &c));
     TRY(keeps_target ? NULL : extension_may_drop(d, &env, &c));
     notify_cascade(d, &c);
     if (keeps_target) {

@@ -100,6 +100,7 @@ static struct status *fence_undone(struct ddl *d, const Sherd__V1__JobDesc *job,
     if (!has_table(t, job->id) || table_has_view(t) || l->waits || mode < TABLE_SHARE) {
         return NULL;
     }
+    TRY(mode == TABLE_ACCESS_EXCLUSIVE ? wipes_fence_undone(d, job->schema, t) : NULL);
     return fence_table(d, t->id, t->version, mode != TABLE_ACCESS_EXCLUSIVE);
 }
 

@@ -303,7 +303,7 @@ struct status *begin_fill(struct ddl *d, const Sherd__V1__TableDesc *t, uint32_t
         d->has_rows = true;
         return NULL;
     }
-    return schema_note_built(d->f, d->schema, t->id, from, to);
+    return schema_note_built(d->f, d->schema, t, from, to);
 }
 
 bool is_empty_new(const struct ddl *d, const Sherd__V1__TableDesc *t)

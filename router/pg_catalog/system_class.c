@@ -82,7 +82,29 @@ static const Sherd__V1__TableDesc *sharded_like(const struct exec *x, const Sher
     const struct event_trigger_data *event =
         x->env.session != NULL ? session_event_trigger(x->env.session) : NULL;
     const Sherd__V1__TableDesc *next = event != NULL ? event->resharded : NULL;
-    return next != NULL && (t->id == next->id || t->colocate_with == next->id) ? next : t;
+    return next != NULL && t != NULL && t->id == next->id ? next : t;
+}
+
+/* Returns the number of options. A table that waits for one that has no buckets any more does not name it,
+ * because its dump would not load. */
+static int put_sharding(struct row_maker *m, const Sherd__V1__TableDesc *t, const char **out)
+{
+    t = sharded_like(m->x, t);
+    const Sherd__V1__TableDesc *host =
+        sharded_like(m->x, catalog_table_by_id(m->c, table_host_id(t)));
+    bool has_host = host != NULL && host->sharding == SHERD__V1__SHARDING__SHARDING_HASH &&
+                    catalog_table_by_id(m->c, table_host_id(host)) == NULL;
+    int n = 0;
+    if (t->sharding == SHERD__V1__SHARDING__SHARDING_HASH) {
+        out[n++] = "sharding=hash";
+        out[n++] = arena_printf(m->a, "shards=%u", (has_host ? host : t)->hash_buckets);
+    } else if (t->sharding == SHERD__V1__SHARDING__SHARDING_REFERENCE) {
+        out[n++] = "sharding=reference";
+    }
+    if (has_host) {
+        out[n++] = arena_printf(m->a, "colocate_with=%s", table_text(&m->x->env, m->a, host));
+    }
+    return n;
 }
 
 static void put_reloptions(struct row_maker *m, const Sherd__V1__TableDesc *t)
@@ -92,18 +114,8 @@ static void put_reloptions(struct row_maker *m, const Sherd__V1__TableDesc *t)
     for (; t != NULL && n < (int)t->n_options; n++) {
         v[n] = t->options[n];
     }
-    if (t != NULL && sharded_like(m->x, t)->sharding == SHERD__V1__SHARDING__SHARDING_HASH) {
-        v[n++] = "sharding=hash";
-        v[n++] = arena_printf(m->a, "shards=%u", sharded_like(m->x, t)->hash_buckets);
-    } else if (t != NULL && t->sharding == SHERD__V1__SHARDING__SHARDING_REFERENCE) {
-        v[n++] = "sharding=reference";
-    }
-    const Sherd__V1__TableDesc *near =
-        t != NULL ? catalog_table_by_id(m->c, t->colocate_with != 0 ? t->colocate_with
-                                                                    : t->colocate_later_id)
-                  : NULL;
-    if (near != NULL) {
-        v[n++] = arena_printf(m->a, "colocate_with=%s", table_text(&m->x->env, m->a, near));
+    if (t != NULL) {
+        n += put_sharding(m, t, v + n);
     }
     if (n == 0) {
         put_null(m);

@@ -180,10 +180,7 @@ struct table_place {
 static struct table_place place_of(struct arena *a, const Sherd__V1__TableDesc *t)
 {
     struct table_place p = {.table = t};
-    p.ranges = table_ranges(a, t, &p.n);
-    if (t->colocate_with != 0 && t->n_indexes == 1) {
-        p.n--; /* nothing begins with its own id */
-    }
+    p.ranges = table_used_ranges(a, t, &p.n);
     return p;
 }
 

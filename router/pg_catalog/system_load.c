@@ -103,8 +103,7 @@ void load_list_tables(struct meta_client *meta, const struct catalog *c, struct 
         }
         SCOPED_ARENA(scratch);
         int count = 0;
-        const struct key_span *ranges = table_ranges(scratch, t, &count);
-        count -= t->colocate_with != 0 && t->n_indexes == 1; /* nothing begins with its own id */
+        const struct key_span *ranges = table_used_ranges(scratch, t, &count);
         name_in_shards(&x, table_name(c, a, t), ranges, count);
     }
     struct kept_tables kept = branches_kept_tables(meta, c, a);
@@ -128,33 +127,8 @@ void load_explain_kept(struct meta_client *meta, const struct catalog *c, struct
 
 /* ---- hot spots ---- */
 
-struct key_owner {
-    const Sherd__V1__TableDesc *table; /* NULL: it has been dropped */
-    const Sherd__V1__IndexDesc *index;
-    struct slice columns;
-};
-
-static struct key_owner owner_of(const struct catalog *c, struct slice key, size_t at)
-{
-    struct key_owner x = {0};
-    const Sherd__V1__TableDesc *t =
-        key.len >= at + INDEX_HEAD_BYTES ? catalog_table_by_id(c, get_u32(key.data + at)) : NULL;
-    x.index = t != NULL ? table_index(t, get_u32(key.data + at + 4)) : NULL;
-    if (x.index == NULL) {
-        return x;
-    }
-    bool has_bucket = at == 0 && index_has_bucket(t, x.index);
-    at += INDEX_HEAD_BYTES + (has_bucket ? BUCKET_BYTES : 0);
-    if (has_bucket && key.len > at && key.data[at] == KEY_COLOCATED) {
-        return owner_of(c, key, at + 1);
-    }
-    x.table = t;
-    x.columns = key.len > at ? slice_make(key.data + at, key.len - at) : slice_make(NULL, 0);
-    return x;
-}
-
 /* "the row (id)=(1)", or "one row" if its key has no values that mean something to a user. */
-static const char *row_text(const struct catalog *c, struct arena *a, const struct key_owner *x)
+static const char *row_text(const struct catalog *c, struct arena *a, const struct key_parts *x)
 {
     const Sherd__V1__IndexDesc *ix = x->index;
     if (ix->inverted || index_is_exclusion(ix) || (ix->primary && x->table->hidden_primary_key)) {
@@ -176,12 +150,13 @@ static const char *row_text(const struct catalog *c, struct arena *a, const stru
     return arena_printf(a, "the row %.*s", (int)text.len, (const char *)text.data);
 }
 
-static const char *rising_key_hint(const struct key_owner *x)
+static const char *rising_key_hint(const struct key_parts *x)
 {
     if (index_has_bucket(x->table, x->index)) {
-        return x->index->primary ? "Give the table more buckets: ALTER TABLE ... SET (shards = n)."
-                                 : "Create the index again with more buckets: WITH (sharding = "
-                                   "'hash', shards = n).";
+        return x->index->hash_buckets == 0
+                   ? "Give the table more buckets: ALTER TABLE ... SET (shards = n)."
+                   : "Create the index again with more buckets: WITH (sharding = 'hash', shards = "
+                     "n).";
     }
     if (!x->index->primary) {
         return "Create the index again with CREATE INDEX ... WITH (sharding = 'hash').";
@@ -194,9 +169,9 @@ static const char *rising_key_hint(const struct key_owner *x)
 
 static void explain(const struct catalog *c, struct arena *a, Sherd__V1__HotSpot *spot)
 {
-    struct key_owner x = owner_of(c, slice_make(spot->key.data, spot->key.len), 0);
+    struct key_parts x = key_parts_of(c, slice_make(spot->key.data, spot->key.len));
     const char *hint = "";
-    if (x.table == NULL) {
+    if (x.index == NULL) {
         spot->message = arena_strdup(a, "its load is on a table that no longer exists");
     } else if (spot->kind == SHERD__V1__HOT_SPOT_KIND__HOT_SPOT_ROW) {
         spot->message = arena_printf(a, "most of its load is on %s of table %s", row_text(c, a, &x),
@@ -231,7 +206,7 @@ static void explain_crossing(const struct catalog *c, struct arena *a, Sherd__V1
         arena_printf(a,
                      "Most transactions of a node write to both %s and %s, in different shards. If "
                      "their primary keys can begin with the same columns, hash-shard one table and "
-                     "create the other WITH (colocate_with = ...).",
+                     "run ALTER TABLE ... SET (colocate_with = ...) on the other.",
                      table_name(c, a, first), table_name(c, a, second));
 }
 

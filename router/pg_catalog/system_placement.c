@@ -6,7 +6,7 @@
 
 #include "catalog/acl.h"
 #include "catalog/partition.h"
-#include "catalog/placement_rule.h"
+#include "catalog/placement/placement_rule.h"
 #include "catalog/table.h"
 #include "metadata/placement_survey.h"
 

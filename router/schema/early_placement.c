@@ -24,17 +24,7 @@ bool table_needs_placing(const struct router *r, const struct catalog *c,
 
 void wipe_set_rule(struct arena *a, Sherd__V1__SchemaWipe *w, const struct placement_rule *rule)
 {
-    w->placement = ARENA_ARRAY(a, char *, 3);
-    w->n_placement = 0;
-    if (rule->regions != NULL) {
-        w->placement[w->n_placement++] = arena_printf(a, "regions=%s", rule->regions);
-    }
-    if (rule->replicas != 0) {
-        w->placement[w->n_placement++] = arena_printf(a, "replicas=%u", rule->replicas);
-    }
-    if (rule->leader_region != NULL) {
-        w->placement[w->n_placement++] = arena_printf(a, "leader_region=%s", rule->leader_region);
-    }
+    w->placement = placement_as_options(a, rule, &w->n_placement);
 }
 
 static struct status *place(struct fiber *f, struct schema_txn *s, const Sherd__V1__TableDesc *t,

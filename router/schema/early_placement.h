@@ -2,7 +2,7 @@
 #ifndef ROUTER_SCHEMA_EARLY_PLACEMENT_H
 #define ROUTER_SCHEMA_EARLY_PLACEMENT_H
 
-#include "catalog/placement_rule.h"
+#include "catalog/placement/placement_rule.h"
 
 #define STRICT_PLACEMENT_SETTING "sherd.strict_placement"
 

@@ -1,9 +1,10 @@
 /* The schema changes of one transaction: see schema_txn.h. */
 #include "schema_txn_impl.h"
+#include "wipe_ranges.h"
 
 #include "announcement.h"
 #include "api/pb.h"
-#include "catalog/placement_rule.h"
+#include "catalog/placement/placement_rule.h"
 #include "catalog/table.h"
 #include "catalog_lease.h"
 #include "early_placement.h"
@@ -392,34 +393,9 @@ bool schema_owns(const struct schema_txn *s, uint32_t table_id)
                      : schema_is_new(s, table_id);
 }
 
-static void wipe_init(Sherd__V1__SchemaWipe *w, uint32_t table_id, uint32_t from, uint32_t to)
+void schema_wipe(struct schema_txn *s, const Sherd__V1__TableDesc *t, uint32_t from, uint32_t to)
 {
-    sherd__v1__schema_wipe__init(w);
-    w->table_id = table_id;
-    w->index_from = from;
-    w->index_to = to;
-}
-
-/* All of the table: where its keys lie is told by the descriptor, which is gone by then. */
-static void wipe_init_table(struct schema_txn *s, Sherd__V1__SchemaWipe *w,
-                            const Sherd__V1__TableDesc *t)
-{
-    int n;
-    const struct key_span *spans = table_ranges(s->arena, t, &n);
-    wipe_init(w, t->id, 0, 0);
-    w->n_ranges = (size_t)n;
-    w->ranges = ARENA_ARRAY(s->arena, Sherd__V1__KeyRange *, n);
-    for (int i = 0; i < n; i++) {
-        w->ranges[i] = ARENA_NEW(s->arena, Sherd__V1__KeyRange);
-        sherd__v1__key_range__init(w->ranges[i]);
-        w->ranges[i]->start = pb_bytes(spans[i].start);
-        w->ranges[i]->end = pb_bytes(spans[i].end);
-    }
-}
-
-void schema_wipe(struct schema_txn *s, uint32_t table_id, uint32_t from, uint32_t to)
-{
-    wipe_init(log_add(s, SCHEMA_WIPE)->wipe, table_id, from, to);
+    wipe_init_indexes(s->arena, log_add(s, SCHEMA_WIPE)->wipe, t, from, to);
 }
 
 /* Adds what decides how long the keys are kept, and where. s->base is the catalog without this change. */
@@ -447,7 +423,7 @@ void schema_keep_wiped(struct schema_txn *s)
 
 void schema_wipe_table(struct schema_txn *s, const Sherd__V1__TableDesc *t)
 {
-    wipe_init_table(s, log_add(s, SCHEMA_WIPE)->wipe, t);
+    wipe_init_table(s->arena, log_add(s, SCHEMA_WIPE)->wipe, t);
 }
 
 static Sherd__V1__SchemaWipe *built_add(struct schema_txn *s)
@@ -458,7 +434,7 @@ static Sherd__V1__SchemaWipe *built_add(struct schema_txn *s)
 
 Sherd__V1__SchemaWipe *schema_wipe_on_abort(struct schema_txn *s, const Sherd__V1__TableDesc *t)
 {
-    wipe_init_table(s, built_add(s), t);
+    wipe_init_table(s->arena, built_add(s), t);
     return &s->built[s->nbuilt - 1];
 }
 
@@ -645,18 +621,18 @@ static void name_ahead(struct schema_txn *s, uint32_t first, uint32_t count)
     catalog_unref(c);
 }
 
-struct status *schema_note_built(struct fiber *f, struct schema_txn *s, uint32_t table_id,
-                                 uint32_t from, uint32_t to)
+struct status *schema_note_built(struct fiber *f, struct schema_txn *s,
+                                 const Sherd__V1__TableDesc *t, uint32_t from, uint32_t to)
 {
-    struct schema_lock *l = schema_lock_of(s, table_id);
+    struct schema_lock *l = schema_lock_of(s, t->id);
     ASSERT(l != NULL);
-    bool is_named = l->ahead.index_from <= from && to <= l->ahead.index_to;
+    bool is_named = l->ahead.index_from <= from && to <= l->ahead.index_to && table_home(t) == 0;
     l->ahead.index_to = 0;
-    wipe_init(built_add(s), table_id, from, to);
+    wipe_init_indexes(s->arena, built_add(s), t, from, to);
     if (is_named) {
         return NULL;
     }
-    name_ahead(s, table_id, to - from);
+    name_ahead(s, t->id, to - from);
     struct change c;
     change_init(&c, arena_create(0));
     struct status *st = schema_job_put(f, s, &c);
@@ -1022,7 +998,7 @@ static struct status *commit_rows_first(struct fiber *f, struct schema_txn *s)
     for (int i = 0; i < n; i++) {
         const Sherd__V1__TableDesc *t = catalog_table_by_id(s->overlay, tables[i]);
         if (t != NULL) {
-            wipe_init_table(s, built_add(s), t);
+            wipe_init_table(s->arena, built_add(s), t);
         }
     }
     struct change c;

@@ -97,14 +97,15 @@ struct status *schema_lock_schema(struct fiber *f, struct schema_txn *s, uint32_
 struct status *schema_wait_for_job(struct fiber *f, struct schema_txn *s,
                                    uint64_t job_id) STATUS_MUST_CHECK;
 /* After the commit the keys of the indexes [from, to) go; all of the table, for ever. */
-void schema_wipe(struct schema_txn *s, uint32_t table_id, uint32_t from, uint32_t to);
+void schema_wipe(struct schema_txn *s, const Sherd__V1__TableDesc *t, uint32_t from, uint32_t to);
 /* Right after schema_wipe(), for TRUNCATE: those keys stay for reads in the past (truncations.h). */
 void schema_keep_wiped(struct schema_txn *s);
 void schema_wipe_table(struct schema_txn *s, const Sherd__V1__TableDesc *t);
 /* Before rows are written outside of the transaction into new indexes [from, to) of a locked table:
  * they go if it does not commit. */
-struct status *schema_note_built(struct fiber *f, struct schema_txn *s, uint32_t table_id,
-                                 uint32_t from, uint32_t to) STATUS_MUST_CHECK;
+struct status *schema_note_built(struct fiber *f, struct schema_txn *s,
+                                 const Sherd__V1__TableDesc *t, uint32_t from,
+                                 uint32_t to) STATUS_MUST_CHECK;
 /* The transaction's snapshot becomes younger than everything done so far. CONFLICT when what it has
  * read has changed. */
 struct status *schema_settle(struct fiber *f, struct schema_txn *s) STATUS_MUST_CHECK;

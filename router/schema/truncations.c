@@ -2,6 +2,7 @@
 #include "truncations.h"
 
 #include "api/pb.h"
+#include "catalog/placement/colocation.h"
 
 enum { TRUNCATIONS_MAX = 100 }; /* of one table; older ones cannot be read behind */
 
@@ -23,6 +24,10 @@ static struct status *differs_only_in_keys(struct arena *a, const Sherd__V1__Tab
     copy->readable_job = old->readable_job;
     copy->read_only_for = old->read_only_for; /* It does not concern readers. */
     copy->next_index_id = old->next_index_id;
+    if (old->colocate_index == 0 && t->colocate_index != 0 &&
+        table_home(t) == table_row_head(old)) {
+        copy->colocate_index = 0; /* The new rows lie in the buckets of the old ones. */
+    }
     for (size_t i = 0; i < old->n_indexes; i++) {
         copy->indexes[i]->index_id = old->indexes[i]->index_id;
         copy->indexes[i]->usable_from = old->indexes[i]->usable_from;

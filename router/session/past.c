@@ -23,7 +23,7 @@
 #include "base/scoped.h"
 #include "catalog/objects.h"
 #include "catalog/partition.h"
-#include "schema/change.h"
+#include "catalog/placement/colocation.h"
 #include "catalog/site.h"
 #include "direct_reads.h"
 #include "identity.h"
@@ -32,6 +32,7 @@
 #include "moved_rows.h"
 #include "past_rights.h"
 #include "redefined.h"
+#include "schema/change.h"
 #include "schema/table_changes.h"
 #include "schema/truncations.h"
 #include "sql/datetime.h"
@@ -309,8 +310,16 @@ static struct status *find_old_keys(struct txn *txn, const struct plan_dep *dep,
             "Its definition at that time is not retained; read it as of a later time.");
     }
     for (size_t i = 0; i < t->n_indexes; i++) {
-        txn_read_old_index(txn, &(struct txn_old_index){t->id, t->indexes[i]->index_id,
-                                                        then->index_ids[i], then->usable_from[i]});
+        Sherd__V1__IndexDesc was = *t->indexes[i];
+        was.index_id = then->index_ids[i];
+        txn_read_old_index(txn, &(struct txn_old_index){
+                                    .table_id = t->id,
+                                    .index_id = t->indexes[i]->index_id,
+                                    .old_id = was.index_id,
+                                    .usable_from = then->usable_from[i],
+                                    .is_colocated = index_is_colocated(t, t->indexes[i]),
+                                    .was_colocated = index_is_colocated(t, &was),
+                                });
     }
     return NULL;
 }

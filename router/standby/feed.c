@@ -13,7 +13,7 @@
 
 #include "base/buggify.h"
 #include "base/order.h"
-#include "catalog/placement_rule.h"
+#include "catalog/placement/placement_rule.h"
 #include "catalog/site.h"
 #include "ddl/copy/copy_job.h"
 #include "metadata/site.h"

@@ -130,6 +130,15 @@ static Sherd__V1__SchemaWipe *wipe_of(struct arena *a, Sherd__V1__KeyRange **ran
         get_u32(start.data) + 1 == get_u32(end.data)) {
         w->table_id = get_u32(start.data);
     }
+    if (start.len == KEY_COLOCATED_END && end.len == KEY_COLOCATED_END) {
+        w->table_id = get_u32(start.data + KEY_COLOCATED_IDS_AT);
+        w->index_from = (uint32_t)get_u64(start.data + KEY_COLOCATED_IDS_AT);
+        w->index_to = (uint32_t)get_u64(end.data + KEY_COLOCATED_IDS_AT);
+    } else if (start.len == KEY_BUCKET_END && end.len == KEY_COLOCATED_IDS_AT) {
+        w->table_id = get_u32(start.data);
+        w->index_from = (uint32_t)get_u64(start.data);
+        w->index_to = w->index_from + 1;
+    }
     w->ranges = range;
     w->n_ranges = 1;
     return w;

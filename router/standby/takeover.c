@@ -47,7 +47,7 @@ static void drop_unfinished_work(struct ddl *d, const Sherd__V1__TableDesc *t)
     Sherd__V1__TableDesc next = *t;
     next.indexes = ARENA_ARRAY(d->a, Sherd__V1__IndexDesc *, t->n_indexes + 1);
     next.n_indexes = 0;
-    next.moving_to = 0;
+    next.moving_to = next.moving_near = 0;
     for (size_t i = 0; i < t->n_indexes; i++) {
         if (t->indexes[i]->state == SHERD__V1__INDEX_STATE__INDEX_PUBLIC) {
             next.indexes[next.n_indexes++] = t->indexes[i];

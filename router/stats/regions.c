@@ -9,7 +9,7 @@
 #include "base/turn.h"
 #include "catalog/extensions/cron_members.h"
 #include "catalog/partition.h"
-#include "catalog/placement_rule.h"
+#include "catalog/placement/placement_rule.h"
 #include "metadata/large_catalog.h"
 #include "metadata/placement_survey.h"
 #include "metadata/site.h"

@@ -11,8 +11,9 @@
 
 #include "base/check.h"
 #include "base/mem.h"
-
-enum { INDEX_ID_AT = 4, PREFIX_BYTES = 8 }; /* of a key: table id, index id */
+#include "base/scoped.h"
+#include "sql/codec.h"
+#include "sql/entry_form.h"
 
 static const struct txn_old_index *find(const struct txn *t, uint32_t table_id, uint32_t index_id)
 {
@@ -26,7 +27,7 @@ static const struct txn_old_index *find(const struct txn *t, uint32_t table_id, 
 
 void txn_read_old_index(struct txn *t, const struct txn_old_index *index)
 {
-    ASSERT(t->options.as_of != 0);
+    ASSERT(t->options.as_of != 0 && (index->is_colocated || !index->was_colocated));
     if (find(t, index->table_id, index->index_id) == NULL) {
         size_t size = sizeof(*t->old_indexes) * (size_t)(t->old_index_count + 1);
         t->old_indexes = mem_realloc(t->old_indexes, size);
@@ -34,26 +35,70 @@ void txn_read_old_index(struct txn *t, const struct txn_old_index *index)
     }
 }
 
-static struct slice with_index_id(struct arena *a, struct slice key, uint32_t index_id)
+/* The bytes of a key that come before its columns, or before its bucket if that is not a shared one. */
+static size_t head_bytes(const struct txn_old_index *old)
 {
-    ASSERT(key.len >= PREFIX_BYTES);
-    uint8_t *bytes = arena_alloc(a, key.len);
-    memcpy(bytes, key.data, key.len);
-    set_u32(bytes + INDEX_ID_AT, index_id);
-    return slice_make(bytes, key.len);
+    return old->is_colocated ? KEY_COLOCATED_END : KEY_IDS_BYTES;
 }
 
-static struct key_span old_span(struct arena *a, struct key_span span, uint32_t old_id)
+static void put_old_head(struct buf *out, const struct txn_old_index *old, struct slice key)
 {
-    bool ends_within =
-        span.end.len >= PREFIX_BYTES && memcmp(span.start.data, span.end.data, PREFIX_BYTES) == 0;
-    if (ends_within) {
-        span.end = with_index_id(a, span.end, old_id);
-    } else if (!span.is_point) { /* it ends where the next index begins */
-        span.end = with_index_id(a, slice_make(span.start.data, PREFIX_BYTES), old_id + 1);
+    ASSERT(key.len >= head_bytes(old));
+    buf_put(out, key.data, old->was_colocated ? KEY_COLOCATED_IDS_AT : 0);
+    key_prefix(out, old->table_id, old->old_id);
+    if (old->is_colocated && !old->was_colocated) { /* The rows had buckets of their own. */
+        buf_put(out, key.data + KEY_IDS_BYTES, KEY_BUCKET_END - KEY_IDS_BYTES);
     }
-    span.start = with_index_id(a, span.start, old_id);
+}
+
+static struct slice old_key(struct arena *a, const struct txn_old_index *old, struct slice key)
+{
+    SCOPED_BUF(moved);
+    put_old_head(&moved, old, key);
+    buf_put(&moved, key.data + head_bytes(old), key.len - head_bytes(old));
+    return arena_drain(a, &moved);
+}
+
+/* Where the index ended, or its part of the key's bucket. */
+static struct slice old_end(struct arena *a, const struct txn_old_index *old, struct slice key)
+{
+    SCOPED_BUF(end);
+    put_old_head(&end, old, key);
+    if (old->is_colocated && !old->was_colocated) {
+        buf_put_u8(&end, KEY_COLOCATED);
+    } else {
+        set_u32(end.data + end.len - sizeof(old->old_id), old->old_id + 1);
+    }
+    return arena_drain(a, &end);
+}
+
+static struct key_span old_span(struct arena *a, const struct txn_old_index *old,
+                                struct key_span span)
+{
+    ASSERT(span.start.len >= head_bytes(old));
+    if (slice_has_prefix(span.end, slice_make(span.start.data, head_bytes(old)))) {
+        span.end = old_key(a, old, span.end);
+    } else if (!span.is_point) {
+        span.end = old_end(a, old, span.start);
+    }
+    span.start = old_key(a, old, span.start);
     return span;
+}
+
+/* Entries hold the keys of their rows, whose head was shorter if they had buckets of their own. */
+static const struct entry_form *old_form(const struct txn *t, struct arena *a,
+                                         const struct fragment *fr)
+{
+    for (int i = 0; fr->entry != NULL && i < t->old_index_count; i++) {
+        const struct txn_old_index *old = &t->old_indexes[i];
+        if (old->table_id == fr->table_id && old->is_colocated && !old->was_colocated) {
+            struct entry_form *form = ARENA_NEW(a, struct entry_form);
+            *form = *fr->entry;
+            form->value.head = KEY_BUCKET_END;
+            return form;
+        }
+    }
+    return fr->entry;
 }
 
 void txn_move_to_old_keys(const struct txn *t, struct arena *a, struct fragment *fr)
@@ -64,9 +109,10 @@ void txn_move_to_old_keys(const struct txn *t, struct arena *a, struct fragment 
     }
     struct key_span *spans = ARENA_ARRAY(a, struct key_span, fr->nspans + 1);
     for (int i = 0; i < fr->nspans; i++) {
-        spans[i] = old_span(a, fr->spans[i], old->old_id);
+        spans[i] = old_span(a, old, fr->spans[i]);
     }
     fr->spans = spans;
+    fr->entry = old_form(t, a, fr);
     fr->index_id = old->old_id;
     fr->usable_from = old->usable_from;
 }

@@ -84,6 +84,8 @@ struct status *scan_part_fetch(struct fiber *f, struct scan *sc,
 
 /* ---- scan_request.c ---- */
 
+/* Whether each entry of this scan lies in one shard with its row, as far as the router knows. */
+bool scan_has_rows_at_hand(const struct scan *sc);
 /* Whether the shards return rows as they find them, and neither sort nor aggregate them. */
 bool scan_gives_rows(const struct scan *sc);
 /* The request refers to the encoded fragment in the buffer. */

@@ -1,6 +1,7 @@
 /* The request for the next page of a scan's part. */
 #include "scan_impl.h"
 
+#include "base/buggify.h"
 #include "base/cpu.h"
 #include "cache_use.h"
 
@@ -8,6 +9,29 @@
 #define LARGE_PAGE_VALUES 49152 /* after the first, or where the request itself is large */
 #define LARGE_REQUEST_BYTES 4096
 #define SPANS_A_PAGE 1024 /* of a scan that gives rows: as many points as a page has rows */
+
+/* Whether one shard has all keys that begin with the prefix. */
+static bool is_undivided(const struct scan *sc, struct slice prefix)
+{
+    const struct shard_info *s = shard_map_find(sc->t->router->meta, prefix);
+    return s != NULL && (s->end.len <= prefix.len || !slice_has_prefix(s->end, prefix));
+}
+
+bool scan_has_rows_at_hand(const struct scan *sc)
+{
+    const struct fragment *fr = &sc->fr;
+    uint8_t table[sizeof(fr->table_id)];
+    set_u32(table, fr->table_id);
+    if (fr->row_place != ROWS_IN_BUCKET) {
+        return fr->row_place == ROWS_UNDER_TABLE &&
+               is_undivided(sc, slice_make(table, sizeof(table)));
+    }
+    bool has = true;
+    for (int i = 0; has && i < fr->nspans && !bug_on(BUG_MISSED_UNORDERED); i++) {
+        has = is_undivided(sc, slice_make(fr->spans[i].start.data, KEY_BUCKET_END));
+    }
+    return has;
+}
 
 bool scan_gives_rows(const struct scan *sc)
 {

@@ -28,6 +28,7 @@
 #include "scan_impl.h"
 #include "reading.h"
 
+#include "base/buggify.h"
 #include "base/check.h"
 #include "base/cpu.h"
 #include "base/mem.h"
@@ -37,14 +38,14 @@
 #include "cache_use.h"
 #include "early_read.h"
 #include "leased.h"
+#include "metadata/catalog.h"
 #include "old_keys.h"
 #include "ordered_lookup.h"
-#include "scan_pace.h"
-#include "metadata/catalog.h"
+#include "rewrite_watch.h"
 #include "scan_offset.h"
+#include "scan_pace.h"
 #include "sql/fragment_join.h"
 #include "sql/fragment_rows.h"
-#include "rewrite_watch.h"
 #include "txn_uses.h"
 
 #include <stdlib.h>
@@ -757,7 +758,7 @@ static struct op *scan_by_keys(struct arena *a, struct scan *sc, const struct sl
 {
     struct fragment fr = sc->fr;
     ASSERT(count > 0 && keys[0].len >= 8);
-    fr.index_id = get_u32(keys[0].data + 4); /* the primary index: the keys say which */
+    fr.index_id = (uint32_t)row_key_ids(keys[0]); /* the primary index: the keys say which */
     fr.is_lookup = false;
     fr.is_keys_only = false;
     fr.is_reverse = false;
@@ -824,21 +825,6 @@ static struct op *open_rows(void *sc, struct arena *a, const struct slice *keys,
     return scan_by_keys(a, sc, keys, count, true);
 }
 
-/* Do all of the table's and the index's keys of this scan lie in one shard? */
-static bool is_in_one_shard(struct scan *sc)
-{
-    if (sc->fr.is_apart) {
-        return false;
-    }
-    struct meta_client *meta = sc->t->router->meta;
-    uint8_t first[8], last[4];
-    set_u32(first, sc->fr.table_id);
-    set_u32(first + 4, 0);
-    set_u32(last, sc->fr.table_id + 1);
-    const struct shard_info *s = shard_map_find(meta, slice_make(first, 8));
-    return s != NULL && (s->end.len == 0 || slice_cmp(slice_make(last, 4), s->end) <= 0);
-}
-
 /* Whether the results are joined, grouped or sorted rows, and cannot be given the key of a row. */
 static bool lacks_row_keys(const struct scan *sc)
 {
@@ -891,7 +877,9 @@ static struct status *has_moved(const struct scan_part *p)
 /* Rows from elsewhere would be of another moment (R2), or out of order. */
 static bool needs_rows_at_hand(const struct scan *sc)
 {
-    return sc->is_latest || (sc->is_ordered && sc->fr.is_lookup && sc->fr.change == NULL);
+    bool is_misled = sc->fr.row_place == ROWS_IN_BUCKET && bug_on(BUG_MISSED_UNORDERED);
+    return sc->is_latest ||
+           (sc->is_ordered && sc->fr.is_lookup && sc->fr.change == NULL && !is_misled);
 }
 
 /* The fragment becomes what is left to read. */
@@ -958,7 +946,7 @@ static bool needs_index_order(struct scan *sc)
     const struct fragment *fr = &sc->fr;
     bool has_one_row = fr->nspans == 1 && fr->spans[0].is_point;
     return !sc->t->options.implicit && fr->is_lookup && !sc->is_ordered && !has_one_row &&
-           fr->change == NULL && !is_in_one_shard(sc);
+           fr->change == NULL && !scan_has_rows_at_hand(sc);
 }
 
 static struct status *scan_start(struct fiber *f, struct scan *sc)
@@ -990,7 +978,7 @@ static struct status *scan_start(struct fiber *f, struct scan *sc)
         sc->ordered = reduce_here(sc);
         return NULL;
     }
-    if (sc->fr.is_lookup && sc->is_ordered && !is_in_one_shard(sc)) {
+    if (sc->fr.is_lookup && sc->is_ordered && !scan_has_rows_at_hand(sc)) {
         TRY(take_snapshot(f, sc)); /* keys and rows are read apart: never at LATEST */
         TRY(sc->is_current ? meta_timestamp(f, t->router->meta, &sc->current_ts) : NULL);
         sc->ordered = ordered_lookup_create(sc);
@@ -1007,7 +995,7 @@ static struct status *scan_start(struct fiber *f, struct scan *sc)
                     sc->fr.lock == LOCK_NONE && !sc->fr.is_lookup && t->start == 0 &&
                     t->part_count == 0 && !sc->is_pinned;
     if (sc->fr.is_lookup && is_single && t->options.implicit && t->single_scan && t->start == 0 &&
-        t->part_count == 0 && sc->skip == 0 && is_in_one_shard(sc)) {
+        t->part_count == 0 && sc->skip == 0 && scan_has_rows_at_hand(sc)) {
         sc->is_latest = true;
     }
     sc->takes_snapshot = !sc->is_latest && sc->rows_left != 0 && may_leave_snapshot(sc);

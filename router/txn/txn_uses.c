@@ -113,11 +113,20 @@ void txn_watch_read(struct txn *t, uint32_t table_id)
     }
 }
 
+void txn_watch_key_read(struct txn *t, struct slice key)
+{
+    for (struct rewrite_watch *w = txn_next_watch(t, NULL); w != NULL; w = txn_next_watch(t, w)) {
+        w->is_read_after_insert |=
+            w->has_inserts && key_ids(key, w->home) >> 32U == w->writes.table_id;
+    }
+}
+
 bool txn_watch_admits(const struct txn *t, struct slice key)
 {
     for (struct rewrite_watch *w = txn_next_watch(t, NULL); w != NULL; w = txn_next_watch(t, w)) {
-        if (w->has_inserts && key.len >= 8 && get_u32(key.data) == w->writes.table_id) {
-            return get_u32(key.data + 4) >= w->first_new_index;
+        uint64_t ids = key_ids(key, w->home);
+        if (w->has_inserts && ids >> 32U == w->writes.table_id) {
+            return (uint32_t)ids >= w->first_new_index;
         }
     }
     return false;

@@ -619,7 +619,7 @@ static void notify_watches(const struct write_call *c, int nops, const struct tx
         k += is_skipped;
         if (op->kind == SHERD__V1__OP_KIND__OP_ABSENT ||
             (op->kind == SHERD__V1__OP_KIND__OP_EXISTS && (is_skipped || (done->failed && done->conflict_op == i)))) {
-            txn_watch_read(c->t, get_u32(op->key.data));
+            txn_watch_key_read(c->t, op->key);
         } else if (op->kind <= SHERD__V1__OP_KIND__OP_DELETE && !is_skipped && !done->failed &&
                    (op->kind == SHERD__V1__OP_KIND__OP_DELETE || !txn_watch_admits(c->t, op->key))) {
             txn_notify_watches(c->t, c->table_id);

@@ -39,8 +39,7 @@ void cache_reader_take_index(struct cache_reader *r, struct slice row_key)
     if (row_key.len < 2 * sizeof(uint32_t)) {
         return;
     }
-    bool is_colocated = get_u32(row_key.data) != r->id.table_id && row_key.len >= COLOCATED_END;
-    r->id.index_id = get_u32(row_key.data + (is_colocated ? BUCKET_END + 1 : 0) + 4);
+    r->id.index_id = (uint32_t)row_key_ids(row_key);
 }
 
 static struct segment_map *map_of(const struct cache_reader *r)

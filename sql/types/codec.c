@@ -66,6 +66,21 @@ void key_put_bucket(struct buf *out, uint16_t bucket)
     buf_put_u16(out, bucket);
 }
 
+uint64_t key_ids(struct slice key, uint64_t home)
+{
+    uint64_t head = key.len >= KEY_IDS_BYTES ? get_u64(key.data) : 0;
+    bool is_colocated =
+        head == home && key.len >= KEY_COLOCATED_END && key.data[KEY_BUCKET_END] == KEY_COLOCATED;
+    return is_colocated ? get_u64(key.data + KEY_COLOCATED_IDS_AT) : head;
+}
+
+/* A primary key has no NULL, so its first marker is above the first byte of any bucket's number. */
+uint64_t row_key_ids(struct slice key)
+{
+    bool has_bucket = key.len >= KEY_BUCKET_END && key.data[KEY_IDS_BYTES] < MARK_VALUE;
+    return key_ids(key, has_bucket ? get_u64(key.data) : 0);
+}
+
 void key_put_colocated(struct buf *out, uint32_t table_id, uint32_t index_id)
 {
     buf_put_u8(out, KEY_COLOCATED);

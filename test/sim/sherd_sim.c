@@ -464,7 +464,11 @@ static void look_for_leftovers(const struct shard_info *s, uint8_t space)
          store_iter_next(it)) {
         struct slice k = store_iter_key(it);
         ASSERT(k.len >= 9);
-        uint32_t table_id = get_u32(k.data + 1), index_id = get_u32(k.data + 5);
+        struct slice key = slice_make(k.data + 1, k.len - 1);
+        struct key_parts owner = key_parts_of(cat, key);
+        uint64_t ids =
+            owner.index != NULL && owner.bucket < 0 ? get_u64(key.data) : row_key_ids(key);
+        uint32_t table_id = (uint32_t)(ids >> 32U), index_id = (uint32_t)ids;
         const Sherd__V1__TableDesc *t = catalog_table_by_id(cat, table_id);
         if (table_id != ROWS_TABLE && table_id != world.emptied_table && !has_index(t, index_id) &&
             !(t != NULL && is_kept(table_id, index_id))) {
@@ -541,10 +545,11 @@ static void behind(struct reports *r, const char *what, uint64_t shard, uint64_t
     snprintf(r->why, sizeof(r->why), "%s (shard %d, node %d)", what, (int)shard, (int)node);
 }
 
-/* Every replica that the map names is a voter, is there and has applied all that any has. */
+/* Every replica that the map names is there and has applied all that any has. Only reference shards keep learners. */
 static bool is_settled(void *ctx, const struct shard_info *s)
 {
     struct reports *r = ctx;
+    bool is_reference = s->placement == SHERD__V1__PLACEMENT__PLACEMENT_REFERENCE;
     uint64_t last = 0;
     for (int i = 0; i < r->count; i++) {
         if (r->items[i].shard == s->shard_id && r->items[i].last > last) {
@@ -560,7 +565,7 @@ static bool is_settled(void *ctx, const struct shard_info *s)
                                                    : NULL;
             }
         }
-        what = what == NULL && !s->replicas[k].is_voter ? "a learner stays" : what;
+        what = what == NULL && !s->replicas[k].is_voter && !is_reference ? "a learner stays" : what;
         if (what != NULL) {
             behind(r, what, s->shard_id, s->replicas[k].node_id);
         }

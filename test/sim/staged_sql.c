@@ -148,19 +148,23 @@ static void lead_on(uint64_t node_id, uint64_t group_id)
 }
 
 /* Returns the new shard. */
-static uint64_t split_at(char table, uint32_t index_id)
+static uint64_t split_before(struct slice at)
 {
-    SCOPED_BUF(key);
-    const char *oid =
-        ask(&trial.two, arena_printf(trial.two.arena, "SELECT '%c'::regclass::oid", table));
-    key_prefix(&key, (uint32_t)strtoul(oid, NULL, 10), index_id);
-    struct slice at = buf_slice(&key);
     cluster_split_later(trial.two.node, at);
     for (int i = 0; !slice_eq(shard_map_find(trial.two.node->meta, at)->start, at); i++) {
         check(i < 3000, "the shard is split");
         pass_ms(10);
     }
     return shard_map_find(trial.two.node->meta, at)->shard_id;
+}
+
+static uint64_t split_at(char table, uint32_t index_id)
+{
+    SCOPED_BUF(key);
+    const char *oid =
+        ask(&trial.two, arena_printf(trial.two.arena, "SELECT '%c'::regclass::oid", table));
+    key_prefix(&key, (uint32_t)strtoul(oid, NULL, 10), index_id);
+    return split_before(buf_slice(&key));
 }
 
 static bool isolates_leader(void *ctx, uint64_t from, uint64_t to, unsigned channel,
@@ -687,6 +691,40 @@ static void late_commit_in_a_journal(void)
     expect(&near, CHANGES, "4");
 }
 
+/* ---- shared buckets ---- */
+
+static void share_a_bucket(void)
+{
+    expect(&trial.one,
+           "CREATE TABLE h (id int PRIMARY KEY, v int, w text) WITH (sharding = hash, shards = 1);"
+           "CREATE TABLE g (id int PRIMARY KEY) WITH (colocate_with = 'h');"
+           "INSERT INTO h SELECT i, i, i FROM generate_series(1, 4) i; INSERT INTO g VALUES (1)",
+           "");
+}
+
+static void rewrite_in_shared_buckets(void)
+{
+    share_a_bucket();
+    expect(&trial.one, "ALTER TABLE h ALTER id TYPE bigint", "");
+    expect(&trial.one, "VACUUM FULL", "");
+    expect(&trial.one, "SELECT count(*) FROM g JOIN h USING (id)", "1");
+}
+
+/* Once no other table lies in a bucket, it may be split between an index and some of its rows. */
+static void lookup_in_a_split_bucket(void)
+{
+    SCOPED_BUF(key);
+    struct datum border = datum_int(3);
+    share_a_bucket();
+    expect(&trial.one, "CREATE INDEX ON h (id) WHERE v > 0; DROP TABLE g", "");
+    key_prefix(&key, (uint32_t)strtoul(ask(&trial.two, "SELECT 'h'::regclass::oid"), NULL, 10), 1);
+    key_put_bucket(&key, 0);
+    key_put_datum(&key, &(struct key_column){.type = TYPE_INT4}, &border);
+    split_before(buf_slice(&key));
+    expect(&trial.two, "SET enable_seqscan = off", "");
+    expect(&trial.two, "SELECT w FROM h WHERE v > 0 ORDER BY id LIMIT 3", "1");
+}
+
 /* ---- branches and backups ---- */
 
 static void open_branch(struct client *c, const char *name)
@@ -795,6 +833,8 @@ static const struct scenario scenarios[] = {
     CASE(merges_beside_a_journal),
     CASE(abort_in_a_journal),
     CASE(late_commit_in_a_journal),
+    CASE(rewrite_in_shared_buckets),
+    CASE(lookup_in_a_split_bucket),
     CASE(branch_of_a_branch),
     CASE(branch_before_the_history),
     CASE(restore_between_backups),

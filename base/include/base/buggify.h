@@ -118,6 +118,10 @@
     X(BACKUP_NOTES_EARLY, "notes of changes count for the time before they were begun")            \
     X(MOVE_NO_LAST_ROUND, "rows move to new keys without what was written just before the switch") \
     X(MOVE_ONE_PASS, "a move deletes a row's old entries after another row has taken them")        \
+    X(MOVE_LEAVES_KEYS, "a cancelled move leaves its keys in another table's buckets")             \
+    X(WIPE_NEIGHBORS, "the wipe of a table's old rows takes the other tables in its buckets")      \
+    X(BUCKET_UNFENCED, "a schema change does not fence the buckets of a co-located table")         \
+    X(MISSED_UNORDERED, "an ordered lookup in a bucket gives the rows of other shards last")       \
     X(BACKUP_NO_PAST, "changes of the catalog between two backups are not kept")                   \
     X(BACKUP_WIPE_EARLY, "a dropped table is wiped before the archives have its rows")             \
     X(MERGE_NO_SEAL, "shards are merged without checkpoints of both on every node")                \

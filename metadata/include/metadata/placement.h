@@ -41,6 +41,8 @@ struct status *placement_option_value(struct arena *a, const char *name, const c
 
 /* The rules that a descriptor states itself. They borrow its strings. `settings` may be NULL. */
 struct placement_rule placement_of_table(const Sherd__V1__TableDesc *t);
+/* The options that state this rule, as placement_of_table() reads them. */
+char **placement_as_options(struct arena *a, const struct placement_rule *r, size_t *out_count);
 struct placement_rule placement_of_settings(const Sherd__V1__AccessDesc *settings);
 /* The rule of the metadata group, whose leader is the timestamp oracle. */
 struct placement_rule placement_of_oracle(const Sherd__V1__AccessDesc *settings);

@@ -16,9 +16,9 @@ Sherd__V1__IndexPlace *index_place_of(struct arena *a, const Sherd__V1__TableDes
     place->table_id = t->id;
     place->index_id = ix->index_id;
     place->buckets = index_buckets(t, ix);
-    if (ix->primary && place->buckets != 0 && t->colocate_with != 0) {
-        place->home_table_id = t->colocate_with;
-        place->home_index_id = t->colocate_index != 0 ? t->colocate_index : PRIMARY_INDEX_ID;
+    if (index_is_colocated(t, ix)) {
+        place->home_table_id = (uint32_t)(table_home(t) >> 32U);
+        place->home_index_id = (uint32_t)table_home(t);
     }
     return place;
 }

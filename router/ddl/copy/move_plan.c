@@ -55,29 +55,56 @@ static struct status *plan_tables(struct ddl *d, const Sherd__V1__TableDesc *t,
     for (int i = 0; i < m->n; i++) {
         TRY(copy_table(d, i == 0 ? wanted : m->v[i].old, &m->v[i].fresh));
         Sherd__V1__TableDesc *fresh = m->v[i].fresh;
-        fresh->hash_buckets = wanted->hash_buckets;
-        fresh->colocate_index = i == 0 ? 0 : wanted->next_index_id;
+        if (i == 0) {
+            fresh->colocate_index = fresh->colocate_with != 0 ? fresh->colocate_index : 0;
+        } else if (wanted->hash_buckets > 0) {
+            fresh->hash_buckets = wanted->hash_buckets;
+            fresh->colocate_index = wanted->next_index_id;
+        } else {
+            ddl_notice(d, "table \"%s\" is no longer co-located with table \"%s\"", fresh->name,
+                       t->name);
+            colocation_leave(d, fresh);
+        }
         for (size_t k = 0; k < fresh->n_indexes; k++) {
-            fresh->indexes[k]->index_id = fresh->next_index_id++;
+            index_renumber(d, fresh, fresh->indexes[k]);
         }
     }
     return NULL;
 }
 
+static const char *describe_change(struct ddl *d, const struct moving *t)
+{
+    if (move_changes_key(t)) {
+        return "ADD PRIMARY KEY";
+    }
+    if (t->fresh->colocate_with != 0) {
+        return arena_printf(d->a, "SET (colocate_with = %s)",
+                            table_ref(d, table_now(d, t->fresh->colocate_with)));
+    }
+    if (t->fresh->hash_buckets == 0) {
+        return t->fresh->sharding == SHERD__V1__SHARDING__SHARDING_RANGE
+                   ? "SET (sharding = 'range')"
+                   : "SET (sharding = 'reference')";
+    }
+    return t->old->colocate_with != 0
+               ? "RESET (colocate_with)"
+               : arena_printf(d->a, "SET (shards = %u)", t->fresh->hash_buckets);
+}
+
 static const char *describe(struct ddl *d, const struct moving *t)
 {
-    if (t->old->hidden_primary_key == t->fresh->hidden_primary_key &&
-        t->old->hash_buckets == t->fresh->hash_buckets) {
+    if (!move_changes_key(t) && !sharding_moves_rows(t->old, t->fresh)) {
         const Sherd__V1__DatabaseDesc *db = catalog_database_by_id(d->catalog, t->old->database_id);
         return arena_printf(d->a, "ALTER DATABASE %s IS_BRANCH false: table %s",
                             quoted(d, db != NULL ? db->name : ""), table_ref(d, t->old));
     }
-    return arena_printf(d->a, "ALTER TABLE %s %s", table_ref(d, t->old),
-                        t->old->hidden_primary_key != t->fresh->hidden_primary_key
-                            ? "ADD PRIMARY KEY"
-                        : t->fresh->hash_buckets == 0
-                            ? "SET (sharding = 'range')"
-                            : arena_printf(d->a, "SET (shards = %u)", t->fresh->hash_buckets));
+    return arena_printf(d->a, "ALTER TABLE %s %s", table_ref(d, t->old), describe_change(d, t));
+}
+
+bool move_splits_first(const struct moving *t)
+{
+    return t->fresh->hash_buckets > 0 &&
+           t->old->sharding != SHERD__V1__SHARDING__SHARDING_REFERENCE;
 }
 
 /* Adds to the change: the ids are reserved, the buckets get their shards, versions are held. */
@@ -96,12 +123,14 @@ static struct status *plan_job(struct ddl *d, const struct move *m, Sherd__V1__A
         x->fresh = pb_bytes(pb_pack_in(t->fresh, d->a));
         plan->tables[plan->n_tables++] = x;
         next.next_index_id = t->fresh->next_index_id;
-        next.moving_to = t == m->v ? t->fresh->indexes[0]->index_id : 0;
+        next.moving_to =
+            t == m->v || t->fresh->colocate_with == 0 ? t->fresh->indexes[0]->index_id : 0;
+        next.moving_near = t == m->v ? t->fresh->colocate_with : 0;
         ddl_compare(d, key_id4(d, "table/", next.id));
         ddl_put(d, key_id4(d, "table/", next.id), &next);
-    }
-    if (m->v[0].fresh->sharding == SHERD__V1__SHARDING__SHARDING_HASH) {
-        sharding_request(d, m->v[0].fresh, plan->fence_id);
+        TRY(move_splits_first(t) && t->fresh->colocate_with == 0
+                ? sharding_request_anew(d, t->fresh)
+                : NULL);
     }
     hold_put(d, (*out)->id, (*out)->id);
     return NULL;
@@ -141,16 +170,21 @@ static uint64_t moving_job(struct ddl *d, uint32_t table_id)
 
 /* ---- by a statement ---- */
 
-bool move_is_possible(const struct ddl *d, const Sherd__V1__TableDesc *t)
+bool move_stands_alone(const struct ddl *d, const Sherd__V1__TableDesc *t)
 {
     const PgQuery__Node *n = parsed_node(d->parsed, d->index);
     return version_has(meta_version(d->router->meta), FEATURE_RESHARD) && d->x->is_last &&
            n->node_case == PG_QUERY__NODE__NODE_ALTER_TABLE_STMT &&
-           n->alter_table_stmt->n_cmds == 1 &&
            n->alter_table_stmt->cmds[0]->alter_table_cmd->subtype !=
                PG_QUERY__ALTER_TABLE_TYPE__AT_AttachPartition &&
            schema_mark(d->schema) == 0 && schema_job(d->schema) == 0 && t->partition_key == NULL &&
            !table_is_temporary(d, t);
+}
+
+bool move_is_possible(const struct ddl *d, const Sherd__V1__TableDesc *t)
+{
+    const PgQuery__Node *n = parsed_node(d->parsed, d->index);
+    return move_stands_alone(d, t) && n->alter_table_stmt->n_cmds == 1;
 }
 
 /* Unlike a restore, it ends with its statement; unless that ends because the server does. */
@@ -281,14 +315,18 @@ struct status *move_dry_run(struct ddl *d, const Sherd__V1__TableDesc *t,
                             const Sherd__V1__TableDesc *wanted)
 {
     struct move m;
-    uint64_t *buckets = ARENA_ARRAY(d->a, uint64_t, wanted->hash_buckets + 1);
+    uint64_t *buckets = ARENA_ARRAY(d->a, uint64_t, wanted->hash_buckets + t->hash_buckets + 1);
     uint64_t least = UINT64_MAX, most = 0;
     const PgQuery__Node *n = parsed_node(d->parsed, d->index);
     if (n->node_case == PG_QUERY__NODE__NODE_ALTER_TABLE_STMT && n->alter_table_stmt->n_cmds > 1) {
         return status_new(INVALID, "dry_run cannot be combined with other commands of ALTER TABLE");
     }
-    if (wanted->hash_buckets == t->hash_buckets) {
-        ddl_notice(d, "table \"%s\" is sharded like that already", t->name);
+    if (!sharding_moves_rows(t, wanted)) {
+        ddl_notice(d,
+                   t->sharding == wanted->sharding
+                       ? "table \"%s\" is sharded like that already"
+                       : "the rows of table \"%s\" would keep their keys; nothing was changed",
+                   t->name);
         return NULL;
     }
     TRY(version_need(meta_version(d->router->meta), FEATURE_BACKUP));
@@ -321,7 +359,7 @@ struct status *move_grow(struct fiber *f, struct router *r, uint64_t space)
         return NULL;
     }
     ddl_compare_revision(&d, key, revision);
-    if (t == NULL || t->n_indexes == 0 || t->indexes[0]->index_id != (uint32_t)space ||
+    if (t == NULL || t->n_indexes == 0 || table_row_head(t) != space ||
         (tried.len == 8 && now > get_u64(tried.data) + GROW_AGAIN_MS)) {
         ddl_delete(&d, key);
         return ddl_commit(&d);

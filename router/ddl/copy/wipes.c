@@ -34,7 +34,7 @@ static struct wipe_list list_for(struct arena *a, size_t cap)
 static struct table_spans spans_of(struct arena *a, const Sherd__V1__SchemaWipe *w)
 {
     struct key_span *ranges = ARENA_ARRAY(a, struct key_span, w->n_ranges + 1);
-    if (w->index_to != 0) {
+    if (w->n_ranges == 0 && w->index_to != 0) {
         ranges->start = meta_key_in(a, "", (uint64_t)w->table_id << 32 | w->index_from, 8);
         ranges->end = meta_key_in(a, "", (uint64_t)w->table_id << 32 | w->index_to, 8);
         return (struct table_spans){.table_id = w->table_id, .ranges = ranges, .count = 1};
@@ -112,19 +112,25 @@ static struct wipe_list wipes_of_table(struct wipe_list all, uint32_t table_id)
     return found;
 }
 
-/* Unless its table is dropped, a co-located index goes with the one in whose buckets it lies. */
+static bool has_index(const Sherd__V1__SchemaWipe *w, uint32_t index_id)
+{
+    return w->index_from <= index_id && index_id < w->index_to;
+}
+
+/* A wipe without ranges takes all that begins with its ids, and so whatever lies in those buckets. */
 static bool is_wiped(struct wipe_list wiped, const Sherd__V1__IndexPlace *index)
 {
     struct index_place place = INDEX_PLACE_OF(index);
-    uint32_t index_id = (uint32_t)index_place_key_ids(&place);
+    uint64_t head = index_place_key_ids(&place);
     struct wipe_list own = wipes_of_table(wiped, place.table_id);
-    struct wipe_list home = wipes_of_table(wiped, (uint32_t)(index_place_key_ids(&place) >> 32U));
+    struct wipe_list home = wipes_of_table(wiped, (uint32_t)(head >> 32U));
     bool is_gone = false;
     for (size_t i = 0; i < own.n; i++) {
-        is_gone |= own.v[i]->index_to == 0;
+        is_gone |= own.v[i]->index_to == 0 ||
+                   (own.v[i]->n_ranges > 0 && has_index(own.v[i], place.index_id));
     }
     for (size_t i = 0; i < home.n; i++) {
-        is_gone |= home.v[i]->index_from <= index_id && index_id < home.v[i]->index_to;
+        is_gone |= home.v[i]->n_ranges == 0 && has_index(home.v[i], (uint32_t)head);
     }
     return is_gone;
 }
@@ -298,6 +304,18 @@ struct status *wipes_run_at(struct ddl *d, const Sherd__V1__SchemaChange *x, uin
     }
     ddl_must_not_exist(d, key_id8(d, KEY_WIPE, ts));
     ddl_put(d, key_id8(d, KEY_WIPE, ts), x);
+    return NULL;
+}
+
+struct status *wipes_fence_undone(struct ddl *d, const Sherd__V1__SchemaChange *x,
+                                  const Sherd__V1__TableDesc *t)
+{
+    for (size_t i = 0; i < x->n_wipe_aborted; i++) {
+        if (x->wipe_aborted[i]->table_id == t->id && x->wipe_aborted[i]->n_ranges > 0) {
+            struct table_spans spans = spans_of(d->a, x->wipe_aborted[i]);
+            TRY(fence_ranges(d, t->id, t->version, NULL, spans.ranges, spans.count));
+        }
+    }
     return NULL;
 }
 

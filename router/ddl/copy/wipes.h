@@ -21,7 +21,10 @@ struct status *wipes_run(struct ddl *d, const Sherd__V1__SchemaChange *x) STATUS
 /* The same for keys that were dropped before `ts`, which the GC watermark has passed. It is unique to x. */
 struct status *wipes_run_at(struct ddl *d, const Sherd__V1__SchemaChange *x,
                             uint64_t ts) STATUS_MUST_CHECK;
-/* The same for x->wipe_aborted, which no backup and no moment in the past can need. */
+/* Keeps late writes of the aborted change out of buckets that it has filled and that t does not lie in. */
+struct status *wipes_fence_undone(struct ddl *d, const Sherd__V1__SchemaChange *x,
+                                  const Sherd__V1__TableDesc *t) STATUS_MUST_CHECK;
+/* Like wipes_run() for x->wipe_aborted, which no backup and no moment in the past can need. */
 struct status *wipes_undo(struct ddl *d, const Sherd__V1__SchemaChange *x) STATUS_MUST_CHECK;
 /* Does all jobs that are due, with those that become due by that. */
 struct status *wipes_run_due(struct fiber *f, struct router *r) STATUS_MUST_CHECK;

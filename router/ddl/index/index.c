@@ -30,6 +30,7 @@
 #include "reindex.h"
 #include "router_internal.h"
 #include "schema/table_users.h"
+#include "schema/wipe_ranges.h"
 #include "vector_build.h"
 
 #include "analyze/key_element.h"
@@ -147,9 +148,7 @@ static struct status *take_back(struct ddl *d, const Sherd__V1__JobDesc *job, ui
             (has_lock_modes(d) && ix->state == SHERD__V1__INDEX_STATE__INDEX_DELETE_ONLY)) {
             lock.mode = TABLE_SHARE_UPDATE_EXCLUSIVE;
         }
-        wipe.table_id = t->id;
-        wipe.index_from = x.index_id;
-        wipe.index_to = x.index_id + 1;
+        wipe_init_indexes(d->a, &wipe, t, x.index_id, x.index_id + 1);
         x.n_locks = x.n_wipe_aborted = 1;
         x.locks = locks;
         x.wipe_aborted = wipes;
@@ -437,7 +436,6 @@ struct status *ddl_create_index(struct ddl *d, const PgQuery__IndexStmt *s)
     uint32_t oid;
     TRY(ddl_allocate(d, 1, &oid));
     ix->oid = oid;
-    ix->index_id = next->next_index_id++;
     PgQuery__Constraint when = PG_QUERY__CONSTRAINT__INIT;
     when.deferrable = s->deferrable;
     when.initdeferred = s->initdeferred;
@@ -459,7 +457,8 @@ struct status *ddl_create_index(struct ddl *d, const PgQuery__IndexStmt *s)
                           : s->unique        ? "key"
                                              : "excl");
     TRY(s->n_exclude_op_names > 0 ? exclusion_define(d, next, s, ix) : NULL);
-    TRY(index_sharding_take(d, ix, s->n_options, s->options, false));
+    TRY(index_sharding_take(d, next, ix, s->n_options, s->options, false));
+    index_renumber(d, next, ix);
     if (is_online) {
         return is_empty ? add_if_unused(d, next, ix) : index_create_online(d, next, ix);
     }

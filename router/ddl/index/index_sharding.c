@@ -25,7 +25,7 @@ static bool is_about_sharding(const char *option)
            strncmp(option, "hash_columns=", strlen("hash_columns=")) == 0;
 }
 
-static void show_in_options(struct ddl *d, Sherd__V1__IndexDesc *ix)
+static void show_in_options(struct ddl *d, Sherd__V1__IndexDesc *ix, bool stays_outside)
 {
     char **options = ARENA_ARRAY(d->a, char *, ix->n_options + 3);
     size_t n = 0;
@@ -33,6 +33,9 @@ static void show_in_options(struct ddl *d, Sherd__V1__IndexDesc *ix)
         if (!is_about_sharding(ix->options[i])) {
             options[n++] = ix->options[i];
         }
+    }
+    if (stays_outside) {
+        options[n++] = arena_strdup(d->a, "sharding=range");
     }
     if (ix->hash_buckets > 0) {
         options[n++] = arena_strdup(d->a, "sharding=hash");
@@ -57,7 +60,7 @@ static struct status *number_of(const char *name, const char *text, size_t most,
 }
 
 struct index_wish {
-    bool is_hash, has_numbers;
+    bool is_hash, is_range, has_numbers;
     uint32_t shards, columns; /* 0: the default */
 };
 
@@ -79,7 +82,8 @@ static struct status *take_option(struct ddl *d, const Sherd__V1__IndexDesc *ix,
         return NULL;
     }
     w->is_hash = !is_reset && strcasecmp(text, "hash") == 0;
-    if (!is_reset && !w->is_hash && strcasecmp(text, "range") != 0) {
+    w->is_range = !is_reset && strcasecmp(text, "range") == 0;
+    if (!is_reset && !w->is_hash && !w->is_range) {
         return status_hint(status_new(INVALID, "invalid value for sharding: \"%s\"", text),
                            "An index is sharded by 'range' or by 'hash'.");
     }
@@ -102,16 +106,20 @@ static struct status *check_may_hash(struct ddl *d, const Sherd__V1__IndexDesc *
     return version_need(meta_version(d->router->meta), FEATURE_HASH_INDEXES);
 }
 
-struct status *index_sharding_take(struct ddl *d, Sherd__V1__IndexDesc *ix, size_t n,
+struct status *index_sharding_take(struct ddl *d, const Sherd__V1__TableDesc *t,
+                                   Sherd__V1__IndexDesc *ix, size_t n,
                                    PgQuery__Node *const *options, bool is_reset)
 {
-    struct index_wish w = {
-        .is_hash = ix->hash_buckets > 0, .shards = ix->hash_buckets, .columns = ix->hash_columns};
+    struct index_wish w = {.is_hash = ix->hash_buckets > 0,
+                           .is_range = index_stays_outside(ix),
+                           .shards = ix->hash_buckets,
+                           .columns = ix->hash_columns};
     for (size_t i = 0; i < n; i++) {
         TRY(take_option(d, ix, options[i]->def_elem, is_reset, &w));
     }
     if (!w.is_hash) {
-        index_sharding_clear(d, ix);
+        ix->hash_buckets = ix->hash_columns = 0;
+        show_in_options(d, ix, w.is_range && !ix->primary && colocation_concerns(d, t));
         return w.has_numbers
                    ? status_hint(
                          status_new(INVALID, "shards and hash_columns are for hash sharding"),
@@ -121,14 +129,14 @@ struct status *index_sharding_take(struct ddl *d, Sherd__V1__IndexDesc *ix, size
     TRY(check_may_hash(d, ix));
     ix->hash_buckets = w.shards != 0 ? w.shards : SHARDS_DEFAULT;
     ix->hash_columns = w.columns < ix->n_columns ? w.columns : 0;
-    show_in_options(d, ix);
+    show_in_options(d, ix, false);
     return NULL;
 }
 
 void index_sharding_clear(struct ddl *d, Sherd__V1__IndexDesc *ix)
 {
     ix->hash_buckets = ix->hash_columns = 0;
-    show_in_options(d, ix);
+    show_in_options(d, ix, false);
 }
 
 /* ---- ALTER INDEX ---- */
@@ -137,7 +145,9 @@ struct status *index_sharding_commit(struct ddl *d, const Sherd__V1__TableDesc *
                                      Sherd__V1__TableDesc *t, Sherd__V1__IndexDesc *ix)
 {
     const Sherd__V1__IndexDesc *was = table_index(old, ix->index_id);
-    if (was->hash_buckets == ix->hash_buckets && was->hash_columns == ix->hash_columns) {
+    if (was->hash_buckets == ix->hash_buckets && was->hash_columns == ix->hash_columns &&
+        (index_stays_outside(was) == index_stays_outside(ix) ||
+         was->is_colocated == colocation_suits_index(d, t, ix))) {
         return commit_table(d, t);
     }
     if (table_is_partitioned(t)) {
@@ -155,7 +165,7 @@ struct status *index_refill(struct ddl *d, const Sherd__V1__TableDesc *old, Sher
 {
     uint32_t old_id = ix->index_id;
     bool has_rows = !is_empty_new(d, old);
-    ix->index_id = t->next_index_id++;
+    index_renumber(d, t, ix);
     ix->usable_from = has_rows ? INDEX_USABLE_BY_MAKER : ix->usable_from;
     TRY(move_references(d, old, t));
     TRY(commit_table(d, t));
@@ -164,7 +174,7 @@ struct status *index_refill(struct ddl *d, const Sherd__V1__TableDesc *old, Sher
         struct status *st = fill_locked(d, t, ix->index_id);
         d->repeats_index_calls = false;
         TRY(st);
-        schema_wipe(d->schema, t->id, old_id, old_id + 1);
+        schema_wipe(d->schema, t, old_id, old_id + 1);
     }
     return NULL;
 }

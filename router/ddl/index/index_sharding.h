@@ -8,13 +8,14 @@
 #ifndef ROUTER_DDL_INDEX_SHARDING_H
 #define ROUTER_DDL_INDEX_SHARDING_H
 
-#include "ddl/ddl.h"
+#include "ddl/table/colocate.h"
 
 /* Sets or resets those of the options that are about sharding, in an index whose definition is
  * otherwise complete. They are also kept in ix->options, where the catalogs and dumps find them. */
-struct status *index_sharding_take(struct ddl *d, Sherd__V1__IndexDesc *ix, size_t n,
+struct status *index_sharding_take(struct ddl *d, const Sherd__V1__TableDesc *t,
+                                   Sherd__V1__IndexDesc *ix, size_t n,
                                    PgQuery__Node *const *options, bool is_reset) STATUS_MUST_CHECK;
-/* The index is sharded by range from here on. */
+/* The index has no sharding of its own from here on. */
 void index_sharding_clear(struct ddl *d, Sherd__V1__IndexDesc *ix);
 /* ALTER INDEX: commits t, and builds its index `ix` anew if the sharding differs from that of `old`. */
 struct status *index_sharding_commit(struct ddl *d, const Sherd__V1__TableDesc *old,

@@ -72,7 +72,9 @@ static struct status *rebuild_primary(struct ddl *d, const Sherd__V1__TableDesc 
     const char *name = t->indexes[0]->name;
     if (options.is_online || !rewrite_can_move(d, t)) {
         ddl_notice(d, "skipping \"%s\": it stores the table's rows, which cannot be rewritten %s",
-                   name, options.is_online ? "concurrently" : "in a co-located table");
+                   name,
+                   options.is_online ? "concurrently"
+                                     : "in a co-located table before the upgrade is finished");
         return NULL;
     }
     Sherd__V1__TableDesc *fresh;
@@ -114,9 +116,10 @@ static struct status *rebuild_locked(struct ddl *d, const Sherd__V1__TableDesc *
         Sherd__V1__IndexDesc *ix = fresh->indexes[i];
         if (is_to_rebuild(t, ix, index_oid)) {
             old_ids[n] = ix->index_id;
-            new_ids[n++] = ix->index_id = fresh->next_index_id++;
             ix->usable_from = has_rows ? INDEX_USABLE_BY_MAKER : ix->usable_from;
             TRY(index_renew_rules(d, fresh, ix));
+            index_renumber(d, fresh, ix);
+            new_ids[n++] = ix->index_id;
         }
     }
     if (n == 0) {
@@ -134,7 +137,7 @@ static struct status *rebuild_locked(struct ddl *d, const Sherd__V1__TableDesc *
     }
     for (int i = 0; i < n; i++) {
         if (has_rows) {
-            schema_wipe(d->schema, t->id, old_ids[i], old_ids[i] + 1);
+            schema_wipe(d->schema, t, old_ids[i], old_ids[i] + 1);
         }
         tell_done(d, table_index(fresh, new_ids[i])->name, options);
     }
@@ -161,7 +164,7 @@ struct status *reindex_build_copy(struct ddl *d, const Sherd__V1__TableDesc *t, 
         copy->replaces_oid = index_oid;
     }
     copy->oid = copy_oid;
-    copy->index_id = next->next_index_id++;
+    index_renumber(d, next, copy);
     copy->state = SHERD__V1__INDEX_STATE__INDEX_DELETE_ONLY;
     copy->deferral = SHERD__V1__DEFERRAL__DEFERRAL_NEVER;
     copy->constraint = copy->primary_later = false;
@@ -193,6 +196,7 @@ static struct status *take_over_copy(struct ddl *d, struct reindex_target target
         ix->stemmer = copy->stemmer;
         ix->spatial_libraries = copy->spatial_libraries;
         ix->is_covering = copy->is_covering;
+        ix->is_colocated = copy->is_colocated;
         ix->vector_tree = copy->vector_tree;
         ix->usable_from = copy->usable_from;
         TRY(move_references(d, t, next));
@@ -206,7 +210,7 @@ static struct status *take_over_copy(struct ddl *d, struct reindex_target target
     next->n_indexes = n;
     ddl_delete(d, key_rel_name(d, t->database_id, t->schema_id, copy->name));
     TRY(commit_table(d, next));
-    schema_wipe(d->schema, target.table_id, unused_id, unused_id + 1);
+    schema_wipe(d->schema, next, unused_id, unused_id + 1);
     return NULL;
 }
 

@@ -66,6 +66,10 @@ struct status *exclusion_define(struct ddl *d, const Sherd__V1__TableDesc *t,
 /* Adds to the change: tables that `old` referred to, and its new form t does not, forget it. */
 struct status *unreference_lost(struct ddl *d, const Sherd__V1__TableDesc *old,
                                 const Sherd__V1__TableDesc *t) STATUS_MUST_CHECK;
+/* Only makes the index of a PRIMARY KEY (columns) that is not deferrable, and claims its name. */
+struct status *primary_key_from_def(struct ddl *d, const Sherd__V1__TableDesc *t,
+                                    const PgQuery__Constraint *c,
+                                    Sherd__V1__IndexDesc **out) STATUS_MUST_CHECK;
 /* 42P16 when it has one. */
 struct status *check_no_primary_key(const Sherd__V1__TableDesc *t) STATUS_MUST_CHECK;
 /* The relation of the statement is not there: 42P01, or a notice. */

@@ -36,14 +36,6 @@ static struct status *find_constraints(struct ddl *d, const Sherd__V1__TableDesc
 static struct status *recompute(struct ddl *d, const Sherd__V1__TableDesc *old, const char *column,
                                 const char *sql, struct dependency_list *out_users)
 {
-    if (!rewrite_can_move(d, old)) {
-        return status_hint(
-            status_new(UNSUPPORTED,
-                       "changing the expression of column \"%s\" of a co-located table is not "
-                       "supported",
-                       column),
-            "Drop the column, and add it with the new expression.");
-    }
     Sherd__V1__TableDesc *t;
     TRY(copy_table(d, old, &t));
     Sherd__V1__ColumnDesc *c = find_column(t, column);

@@ -17,6 +17,7 @@
 #include "ddl/rows.h"
 #include "ddl/trigger/trigger.h"
 #include "exec/write/row_trail.h"
+#include "replace_key.h"
 #include "reshard.h"
 #include "tuning.h"
 #include "using_index.h"
@@ -259,6 +260,21 @@ struct status *check_no_primary_key(const Sherd__V1__TableDesc *t)
     return NULL;
 }
 
+struct status *primary_key_from_def(struct ddl *d, const Sherd__V1__TableDesc *t,
+                                    const PgQuery__Constraint *c, Sherd__V1__IndexDesc **out)
+{
+    Sherd__V1__TableDesc *keyless;
+    TRY(copy_table(d, t, &keyless));
+    keyless->n_indexes = 0;
+    for (size_t i = 0; i < c->n_keys; i++) {
+        TRY(find_column(t, node_str(c->keys[i])) == NULL ? no_column(t, node_str(c->keys[i]))
+                                                         : NULL);
+    }
+    TRY(constraint_from_def(d, keyless, c));
+    *out = keyless->indexes[0];
+    return NULL;
+}
+
 static struct status *add_primary_key(struct ddl *d, const Sherd__V1__TableDesc *t,
                                       const PgQuery__Constraint *c)
 {
@@ -270,15 +286,9 @@ static struct status *add_primary_key(struct ddl *d, const Sherd__V1__TableDesc 
     if (c->deferrable) {
         return add_key(d, catalog_table_by_id(d->catalog, t->id), c);
     }
-    Sherd__V1__TableDesc *keyless;
-    TRY(copy_table(d, t, &keyless));
-    keyless->n_indexes = 0;
-    for (size_t i = 0; i < c->n_keys; i++) {
-        TRY(find_column(t, node_str(c->keys[i])) == NULL ? no_column(t, node_str(c->keys[i]))
-                                                         : NULL);
-    }
-    TRY(constraint_from_def(d, keyless, c));
-    return sharding_add_key(d, t, keyless->indexes[0]);
+    Sherd__V1__IndexDesc *key = NULL;
+    TRY(primary_key_from_def(d, t, c, &key));
+    return sharding_add_key(d, t, key);
 }
 
 struct status *alter_add_constraint(struct ddl *d, const Sherd__V1__TableDesc *old,
@@ -624,7 +634,12 @@ struct status *ddl_alter_table(struct ddl *d, const PgQuery__AlterTableStmt *s)
         TRY(check_kind(s, &r));
         bool is_table = r.table != NULL && r.index == NULL && !table_is_view(r.table);
         if (i == 0 && is_table) {
+            bool is_done = false;
             TRY(check_nothing_pending(d, r.table, "ALTER TABLE"));
+            TRY(s->n_cmds == 2 ? replace_key_online(d, r.table, cmds, &is_done) : NULL);
+            if (is_done) {
+                return NULL;
+            }
         }
         if (c->subtype == PG_QUERY__ALTER_TABLE_TYPE__AT_ChangeOwner) {
             TRY(alter_relation_owner(d, &r, c->newowner));

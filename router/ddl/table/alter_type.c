@@ -221,13 +221,6 @@ static struct status *retype_table(struct ddl *d, struct retyping *r,
     if (r->nvalues == 0) {
         return retype_in_place(d, r->old, r->t, &r->users);
     }
-    if (!rewrite_can_move(d, r->old)) {
-        return status_hint(
-            status_new(UNSUPPORTED,
-                       "changing the type of column \"%s\" of a co-located table is not supported",
-                       cmds[0]->name),
-            "Add a column, copy the values by UPDATE, and drop the old one.");
-    }
     *io_written = true;
     int added = alter_take_values(d, r->old->id, r->values + r->nvalues);
     TRY(ddl_events_rewrite(d, r->old->id, REWRITE_COLUMN | (added > 0 ? REWRITE_DEFAULT : 0)));

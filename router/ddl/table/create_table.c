@@ -128,7 +128,7 @@ static struct status *key_constraint(struct ddl *d, Sherd__V1__TableDesc *t,
     TRY(index_including(d, t, c->n_including, c->including, ix));
     index_set_covering(ix, meta_version(router_meta(d->router)));
     TRY(key_columns(d, t, c->n_keys, c->keys, ix));
-    TRY(index_sharding_take(d, ix, c->n_options, c->options, false));
+    TRY(index_sharding_take(d, t, ix, c->n_options, c->options, false));
     return claim_index_name(d, t, ix, c->conname, is_primary ? "pkey" : "key");
 }
 
@@ -761,8 +761,7 @@ struct status *ddl_create_table(struct ddl *d, const PgQuery__CreateStmt *s)
     ddl_must_not_exist(d, name_key);
     ddl_put_bytes(d, name_key, rel_value(d, 'r', t->id));
     ddl_compare(d, key_id4(d, "schema/", schema));
-    const Sherd__V1__TableDesc *near;
-    TRY(sharding_options(d, t, s->n_options, s->options, &near));
+    TRY(sharding_options(d, t, s->n_options, s->options));
     tuning_merge(d, s->n_options, s->options, false, &t->n_options, &t->options);
     t->is_unlogged = s->relation->relpersistence[0] == 'u';
     TRY(s->of_typename != NULL ? typed_columns(d, t, s->of_typename) : NULL);
@@ -779,7 +778,7 @@ struct status *ddl_create_table(struct ddl *d, const PgQuery__CreateStmt *s)
         TRY(hidden_key(d, t));
     }
     primary_first(t);
-    TRY(sharding_colocate(d, t, near));
+    TRY(colocation_of_new(d, t));
     TRY(placement_check_options(d, t, s->n_options, s->options));
     TRY(check_expressions(d, t));
     TRY(ttl_take_options(d, t));

@@ -247,11 +247,11 @@ struct status *like_index(struct ddl *d, const Sherd__V1__TableDesc *old,
     ix->oid = *out_oid;
 
     ix->usable_from = ix->parent_oid = 0;
-    ix->is_clustered = ix->is_replica_identity = ix->is_incomplete = false;
+    ix->is_clustered = ix->is_replica_identity = ix->is_incomplete = ix->is_colocated = false;
     if (ix->primary) {
         return rekey(d, old, ix);
     }
-    ix->index_id = t->next_index_id++;
+    index_renumber(d, t, ix);
     *add_index(d, t) = *ix;
     return index_add_locked(d, t, t->indexes[t->n_indexes - 1]);
 }

@@ -2,7 +2,7 @@
 #include "placement.h"
 
 #include "alter.h"
-#include "catalog/placement_rule.h"
+#include "catalog/placement/placement_rule.h"
 #include "metadata/placement_survey.h"
 #include "router_internal.h"
 #include "schema/early_placement.h"
@@ -45,8 +45,7 @@ static struct status *check_can_be_met(struct ddl *d, const struct placement_rul
 
 static struct status *check_may_have_rule(struct ddl *d, const Sherd__V1__TableDesc *t)
 {
-    uint32_t host_id = t->colocate_with != 0 ? t->colocate_with : t->colocate_later_id;
-    const Sherd__V1__TableDesc *host = catalog_table_by_id(d->catalog, host_id);
+    const Sherd__V1__TableDesc *host = catalog_table_by_id(d->catalog, table_host_id(t));
     if (host != NULL) {
         return status_hint(
             status_new(UNSUPPORTED,

@@ -238,9 +238,9 @@ struct status *retype_in_place(struct ddl *d, const Sherd__V1__TableDesc *old,
     for (size_t i = 1; i < fresh->n_indexes; i++) {
         Sherd__V1__IndexDesc *ix = fresh->indexes[i];
         if (needs_rebuild(old, fresh, users, ix)) {
-            ix->index_id = fresh->next_index_id++;
             ix->usable_from = is_empty ? 0 : INDEX_USABLE_BY_MAKER;
             TRY(index_set_order(d, fresh, ix));
+            index_renumber(d, fresh, ix);
         }
     }
     if (fresh->next_index_id != old->next_index_id) {
@@ -251,7 +251,7 @@ struct status *retype_in_place(struct ddl *d, const Sherd__V1__TableDesc *old,
         uint32_t old_id = old->indexes[i]->index_id;
         if (fresh->indexes[i]->index_id != old_id) {
             TRY(fill_locked(d, fresh, fresh->indexes[i]->index_id));
-            schema_wipe(d->schema, fresh->id, old_id, old_id + 1);
+            schema_wipe(d->schema, fresh, old_id, old_id + 1);
         }
     }
     return NULL;

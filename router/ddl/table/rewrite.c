@@ -6,8 +6,7 @@
  * index ids, in small transactions of their own, while the old ones stay as they are: an abort
  * wipes the new, the commit the old. So a table may be larger than a transaction.
  *
- * Rows that share their keys' head with another table's (co-located ones) cannot move like that:
- * they are changed in place, by the transaction itself.
+ * Tables that lie in its buckets stay there, unless its key or their number changes (colocate.h).
  */
 #include "alter.h"
 #include "analyze/execute_right.h"
@@ -197,16 +196,15 @@ static struct status *change_rows(void *ctx, struct arena *a, struct row_copy *r
 
 /* ---- tables ---- */
 
-static bool is_never(const void *ctx, uint32_t table_id)
+static bool has_shared_buckets(const struct ddl *d)
 {
-    (void)ctx;
-    (void)table_id;
-    return false;
+    return version_has(meta_version(router_meta(d->router)), FEATURE_SHARED_BUCKETS);
 }
 
 bool rewrite_can_move(struct ddl *d, const Sherd__V1__TableDesc *t)
 {
-    return t->colocate_with == 0 && sharding_dependent(d, t, is_never, NULL) == NULL;
+    return has_shared_buckets(d) ||
+           (t->colocate_with == 0 && colocation_guests(d, t, false).count == 0);
 }
 
 static uint32_t moved_index(const Sherd__V1__TableDesc *old, const Sherd__V1__TableDesc *fresh,
@@ -250,36 +248,64 @@ struct status *move_references(struct ddl *d, const Sherd__V1__TableDesc *old,
     return NULL;
 }
 
+/* TRUNCATE leaves each index in its place, so that reads in the past can reach behind it. */
+static struct status *renumber(struct ddl *d, const Sherd__V1__TableDesc *t,
+                               Sherd__V1__TableDesc *fresh, bool is_truncation)
+{
+    for (size_t i = 0; i < fresh->n_indexes; i++) {
+        TRY(index_set_order(d, fresh, fresh->indexes[i]));
+    }
+    colocation_refit(d, t, fresh);
+    for (size_t i = 0; i < fresh->n_indexes; i++) {
+        Sherd__V1__IndexDesc *ix = fresh->indexes[i];
+        if (is_truncation && !ix->is_colocated) {
+            ix->index_id = fresh->next_index_id++;
+        } else {
+            index_renumber(d, fresh, ix);
+        }
+        ix->usable_from = is_empty_new(d, t) ? ix->usable_from : INDEX_USABLE_BY_MAKER;
+    }
+    return NULL;
+}
+
+void rewrite_wipe_old(struct ddl *d, const Sherd__V1__TableDesc *t,
+                      const Sherd__V1__TableDesc *fresh, uint32_t to)
+{
+    uint32_t first = to;
+    for (size_t i = 0; i < t->n_indexes; i++) {
+        first = t->indexes[i]->index_id < first ? t->indexes[i]->index_id : first;
+    }
+    /* If the buckets stay, only the new descriptor may say that they are shared. */
+    schema_wipe(d->schema, table_home(fresh) == table_row_head(t) ? fresh : t, first, to);
+}
+
 /* Puts `fresh` with new ids for all indexes; what lies under the old ones goes at the commit.
- * out_empty may be NULL. */
+ * out_empty is NULL for a TRUNCATE. */
 static struct status *move_keys(struct ddl *d, const Sherd__V1__TableDesc *t,
                                 Sherd__V1__TableDesc *fresh, bool *out_empty)
 {
-    ASSERT(rewrite_can_move(d, t) && t->n_indexes == fresh->n_indexes);
-    uint32_t old_first = t->indexes[0]->index_id, old_last = t->next_index_id, job;
-    bool is_empty = is_empty_new(d, t);
+    ASSERT(t->n_indexes == fresh->n_indexes);
+    TRY(rewrite_can_move(d, t)
+            ? NULL
+            : version_need(meta_version(router_meta(d->router)), FEATURE_SHARED_BUCKETS));
+    bool has_keys = !is_empty_new(d, t);
     ddl_raise_version(d, fresh);
-    for (size_t i = 0; i < fresh->n_indexes; i++) {
-        fresh->indexes[i]->index_id = fresh->next_index_id++;
-        TRY(index_set_order(d, fresh, fresh->indexes[i]));
-        if (!is_empty) {
-            fresh->indexes[i]->usable_from = INDEX_USABLE_BY_MAKER;
-        }
-        old_first = t->indexes[i]->index_id < old_first ? t->indexes[i]->index_id : old_first;
-    }
+    TRY(renumber(d, t, fresh, out_empty == NULL));
     TRY(move_references(d, t, fresh));
     struct slice key = key_id4(d, "table/", t->id);
     ddl_compare(d, key);
     ddl_put(d, key, fresh);
-    if (fresh->sharding == SHERD__V1__SHARDING__SHARDING_HASH) {
-        TRY(ddl_allocate(d, 1, &job));
-        sharding_request(d, fresh, job); /* its buckets begin elsewhere now */
+    if (fresh->colocate_with != 0 && fresh->colocate_with != t->colocate_with) {
+        TRY(ddl_touch(d, table_now(d, fresh->colocate_with)));
+    }
+    if (table_row_head(fresh) != table_row_head(t) &&
+        (fresh->hash_buckets > 0 || fresh->sharding != t->sharding)) {
+        TRY(sharding_request_anew(d, fresh));
     }
     TRY(ddl_apply(d));
-    bool has_keys = !is_empty;
     TRY(out_empty != NULL ? table_contents(d, t, out_empty, &has_keys) : NULL);
     if (has_keys) {
-        schema_wipe(d->schema, t->id, old_first, old_last);
+        rewrite_wipe_old(d, t, fresh, t->next_index_id);
     }
     return NULL;
 }
@@ -370,8 +396,9 @@ static struct status *fill_showing_old_rows(struct ddl *d, struct rewrite *w)
     return show_new_rows(w);
 }
 
-struct status *rewrite_table(struct ddl *d, const Sherd__V1__TableDesc *t,
-                             Sherd__V1__TableDesc *fresh, const struct new_value *values, int n)
+static struct status *rewrite_alone(struct ddl *d, const Sherd__V1__TableDesc *t,
+                                    Sherd__V1__TableDesc *fresh, const struct new_value *values,
+                                    int n)
 {
     bool is_empty = false;
     bool keeps_values = true, calls_routine = false;
@@ -397,8 +424,9 @@ struct status *rewrite_table(struct ddl *d, const Sherd__V1__TableDesc *t,
                         .indexes = (const Sherd__V1__IndexDesc *const *)fresh->indexes,
                         .change = change_rows,
                         .ctx = &w};
-    TRY(begin_fill(d, t, t->next_index_id, fresh->next_index_id, &fill.own));
-    if (fresh->colocate_with != 0) { /* an abort would not wipe the buckets of another table */
+    TRY(begin_fill(d, fresh, t->next_index_id, fresh->next_index_id, &fill.own));
+    if (fresh->colocate_with != 0 &&
+        !has_shared_buckets(d)) { /* An older node's abort would leave the keys. */
         fill.own = d->x->txn;
         d->has_rows = true;
     }
@@ -406,6 +434,7 @@ struct status *rewrite_table(struct ddl *d, const Sherd__V1__TableDesc *t,
     w.fill = &fill;
     w.watch = (struct rewrite_watch){.writes.table_id = t->id,
                                      .first_new_index = fresh->indexes[0]->index_id,
+                                     .home = table_home(fresh),
                                      .admit_inserts = admit_inserts};
     w.new_form = pb_pack_in(table_now(d, t->id), d->a);
     w.counts_growth = n > 0 && is_apart && txn_has_quota(d->x->txn);
@@ -417,14 +446,31 @@ struct status *rewrite_table(struct ddl *d, const Sherd__V1__TableDesc *t,
     return is_apart ? schema_settle(d->f, d->schema) : NULL;
 }
 
+struct status *rewrite_table(struct ddl *d, const Sherd__V1__TableDesc *t,
+                             Sherd__V1__TableDesc *fresh, const struct new_value *values, int n)
+{
+    struct table_set guests = colocation_guests(d, t, true);
+    TRY(rewrite_alone(d, t, fresh, values, n));
+    return colocation_follow(d, t->id, &guests);
+}
+
 void rekey_descriptor(struct ddl *d, Sherd__V1__TableDesc *t, Sherd__V1__IndexDesc *pk)
 {
+    const Sherd__V1__IndexDesc *old = t->hidden_primary_key ? NULL : t->indexes[0];
     t->hidden_primary_key = false;
     t->indexes[0] = pk;
     for (size_t i = 0; i < pk->n_columns; i++) {
         t->columns[pk->columns[i]->ordinal]->not_null = true;
     }
-    for (size_t i = 0; i < t->n_columns; i++) {
+    if (old != NULL) {
+        comments_forget(d, CLASS_PG_CLASS, old->oid, 0);
+        comments_forget(d, CLASS_PG_CONSTRAINT, old->oid, 0);
+        if (strcmp(old->name, pk->name) == 0) {
+            return;
+        }
+        ddl_delete(d, key_rel_name(d, t->database_id, t->schema_id, old->name));
+    }
+    for (size_t i = 0; old == NULL && i < t->n_columns; i++) {
         if (strcmp(t->columns[i]->name, "sherd_rowid") == 0 && t->partition_key == NULL) {
             t->columns[i]->attnum = 0; /* it leaves no gap in the catalogs */
             t->columns[i]->dropped = true;
@@ -436,8 +482,7 @@ void rekey_descriptor(struct ddl *d, Sherd__V1__TableDesc *t, Sherd__V1__IndexDe
     ddl_put_bytes(d, name_key, rel_value(d, 'i', t->id));
 }
 
-/* Few rows are rewritten in the time that a move's switch would take. */
-static struct status *is_worth_moving(struct ddl *d, const Sherd__V1__TableDesc *t, bool *out)
+struct status *rekey_is_worth_moving(struct ddl *d, const Sherd__V1__TableDesc *t, bool *out)
 {
     enum { FEW_ROWS = 100 };
     if (t->changing_job != 0) {
@@ -454,23 +499,11 @@ static struct status *is_worth_moving(struct ddl *d, const Sherd__V1__TableDesc 
     return st;
 }
 
-struct status *rekey(struct ddl *d, const Sherd__V1__TableDesc *t, Sherd__V1__IndexDesc *pk)
+struct status *rekey_online(struct ddl *d, const Sherd__V1__TableDesc *t, Sherd__V1__IndexDesc *pk)
 {
     Sherd__V1__TableDesc *fresh;
-    bool is_beside = false, is_in_place;
-    TRY(logging_check_new_keys(d, t));
-    TRY(move_is_possible(d, t) && !sharding_waits_for_key(d, t) ? is_worth_moving(d, t, &is_beside)
-                                                                : NULL);
-    TRY(adopt_key(d, &t, pk, is_beside, &is_in_place));
-    if (is_in_place) {
-        return NULL;
-    }
     TRY(copy_table(d, t, &fresh));
     rekey_descriptor(d, fresh, pk);
-    if (!is_beside || !move_is_possible(d, t)) {
-        TRY(using_index_warn_of_rewrite(d, t));
-        return rewrite_table(d, t, fresh, NULL, 0);
-    }
     /* Every index entry gets the new key, and the job that writes them has no quota. */
     TRY(txn_may_grow(d->f, d->x->txn, t->id, 0, 0));
     struct rekeying unreported = row_trail_begin_rekeying(d->x->deferred, t->id);
@@ -478,16 +511,31 @@ struct status *rekey(struct ddl *d, const Sherd__V1__TableDesc *t, Sherd__V1__In
     return move_table(d, t, fresh);
 }
 
+struct status *rekey(struct ddl *d, const Sherd__V1__TableDesc *t, Sherd__V1__IndexDesc *pk)
+{
+    Sherd__V1__TableDesc *fresh;
+    bool is_beside = false, is_in_place;
+    TRY(logging_check_new_keys(d, t));
+    TRY(move_is_possible(d, t) && !colocation_concerns(d, t)
+            ? rekey_is_worth_moving(d, t, &is_beside)
+            : NULL);
+    TRY(adopt_key(d, &t, pk, is_beside, &is_in_place));
+    if (is_in_place) {
+        return NULL;
+    }
+    if (is_beside && move_is_possible(d, t)) {
+        return rekey_online(d, t, pk);
+    }
+    TRY(copy_table(d, t, &fresh));
+    rekey_descriptor(d, fresh, pk);
+    TRY(using_index_warn_of_rewrite(d, t));
+    return rewrite_table(d, t, fresh, NULL, 0);
+}
+
 struct status *unkey(struct ddl *d, const Sherd__V1__TableDesc *t)
 {
     Sherd__V1__TableDesc *fresh;
     uint32_t oid;
-    if (!rewrite_can_move(d, t)) {
-        return status_hint(status_new(UNSUPPORTED,
-                                      "dropping the primary key of a co-located table is not "
-                                      "supported"),
-                           "Create a new table and copy the rows.");
-    }
     TRY(copy_table(d, t, &fresh));
     TRY(ddl_allocate(d, 1, &oid));
     Sherd__V1__IndexDesc *pk = fresh->indexes[0];

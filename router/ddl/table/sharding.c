@@ -9,18 +9,16 @@
  * reference  one shard of its own, never split, with a replica on every shard node
  *
  * Borders are made by the metadata group's scheduler: the job is put together with the table.
- * A table that others are co-located with must not go before them: who adds one touches its
- * descriptor, who drops it compares it.
  */
 #include "reshard.h"
 
 #include "alter.h"
 #include "analyze/analyze.h"
-#include "catalog/mentions.h"
+#include "catalog/placement/placement_rule.h"
+#include "colocate.h"
 #include "ddl/copy/move_plan.h"
 #include "router_internal.h"
 
-#include "catalog/table_set.h"
 #include "metadata/buckets.h"
 
 #include <stdio.h>
@@ -66,6 +64,7 @@ struct wanted {
     Sherd__V1__Sharding sharding;
     int64_t shards;     /* 0 = not given */
     char *colocate;     /* or NULL */
+    bool resets_shards;
     bool has_no_effect; /* one of PostgreSQL's parameters was there */
 };
 
@@ -140,8 +139,7 @@ static struct status *near_table(struct ddl *d, const struct wanted *w,
     }
     const Sherd__V1__TableDesc *near;
     TRY(find_table(d, schema, name, RIGHT_REFERENCES, false, &near)); /* It cannot be dropped then. */
-    const Sherd__V1__TableDesc *root = catalog_table_by_id(
-        d->catalog, near->colocate_with != 0 ? near->colocate_with : near->colocate_later_id);
+    const Sherd__V1__TableDesc *root = catalog_table_by_id(d->catalog, table_host_id(near));
     if (root != NULL) {
         return status_hint(
             status_new(INVALID, "table \"%s\" is itself co-located with another", near->name),
@@ -153,24 +151,14 @@ static struct status *near_table(struct ddl *d, const struct wanted *w,
                                       sharding_name(w->sharding)),
                            "A co-located table is sharded as the table that it is placed with.");
     }
-    if (near->sharding != SHERD__V1__SHARDING__SHARDING_HASH) {
-        return status_hint(
-            status_new(UNSUPPORTED,
-                       "co-location with table \"%s\", whose sharding is '%s', is not supported",
-                       near->name, sharding_name(near->sharding)),
-            near->sharding == SHERD__V1__SHARDING__SHARDING_REFERENCE
-                ? "A reference table has a replica on every node already."
-                : "Tables with sharding = 'hash' can be co-located with. Range-sharded tables "
-                  "share "
-                  "shards until they are split by size.");
-    }
+    TRY(colocation_check_host(d, near));
     if (near->indexes[0]->index_id != PRIMARY_INDEX_ID) {
         TRY(version_need(meta_version(d->router->meta), FEATURE_RESHARD));
     }
-    if (w->shards != 0 && w->shards != near->hash_buckets) {
-        return status_hint(status_new(INVALID, "shards = %lld, but table \"%s\" has %u",
-                                      (long long)w->shards, near->name, near->hash_buckets),
-                           "Leave shards out: it is taken from \"%s\".", near->name);
+    if (w->shards != 0 &&
+        w->shards != near->hash_buckets) { /* A dump may be older than a resharding. */
+        ddl_notice(d, "shards = %lld is ignored, because table \"%s\" has %u", (long long)w->shards,
+                   near->name, near->hash_buckets);
     }
     *out = near;
     return NULL;
@@ -192,43 +180,103 @@ static struct status *take_sharding(Sherd__V1__TableDesc *t, const struct wanted
 }
 
 struct status *sharding_options(struct ddl *d, Sherd__V1__TableDesc *t, size_t n,
-                                PgQuery__Node **options, const Sherd__V1__TableDesc **out_near)
+                                PgQuery__Node **options)
 {
     struct wanted w = {.sharding = SHERD__V1__SHARDING__SHARDING_RANGE};
-    *out_near = NULL;
     for (size_t i = 0; i < n; i++) {
         TRY(take_option(d, options[i]->def_elem, &w));
     }
     if (w.colocate != NULL) {
-        return near_table(d, &w, out_near);
+        const Sherd__V1__TableDesc *near = NULL;
+        TRY(near_table(d, &w, &near));
+        t->colocate_later_id = near->id;
+        w.sharding = near->sharding;
+        w.shards = near->hash_buckets;
     }
     return take_sharding(t, &w);
 }
 
-/* Rows that share buckets move together, and only by a job. */
-static struct status *check_change(struct ddl *d, const Sherd__V1__TableDesc *t,
-                                   const struct wanted *w)
+/* ---- ALTER TABLE ---- */
+
+static struct status *cannot_join(const Sherd__V1__TableDesc *t, const Sherd__V1__TableDesc *near)
 {
-    bool is_shared = !rewrite_can_move(d, t);
-    bool is_colocated =
-        w->colocate != NULL || t->colocate_with != 0 || (is_shared && w->sharding != t->sharding);
-    if (is_colocated || (t->sharding == SHERD__V1__SHARDING__SHARDING_REFERENCE) !=
-                            (w->sharding == SHERD__V1__SHARDING__SHARDING_REFERENCE)) {
-        return status_hint(
-            status_new(UNSUPPORTED,
-                       "changing the sharding to or from that of a %s table is not supported",
-                       is_colocated ? "co-located" : "reference"),
-            t->colocate_with != 0
-                ? "It follows when the table that it is placed with gets another number of shards."
-                : "Create a new table and copy the rows.");
+    return status_sql(INVALID, "42P16", "table \"%s\" cannot be co-located with table \"%s\"",
+                      t->name, near->name);
+}
+
+static struct status *join(struct ddl *d, Sherd__V1__TableDesc *t, const struct wanted *w)
+{
+    const Sherd__V1__TableDesc *near = NULL;
+    TRY(near_table(d, w, &near));
+    struct table_set guests = colocation_guests(d, t, true);
+    struct placement_rule was = table_placement_rule(d->catalog, t);
+    struct placement_rule will = table_placement_rule(d->catalog, near);
+    if (near->id == t->id) {
+        return status_new(INVALID, "table \"%s\" cannot be co-located with itself", t->name);
     }
-    TRY(is_shared ? version_need(meta_version(d->router->meta), FEATURE_RESHARD) : NULL);
-    return !is_shared || move_is_possible(d, t)
+    if (guests.count > 0) {
+        return status_hint(cannot_join(t, near),
+                           "Table \"%s\" is co-located with it. Change that table first.",
+                           guests.tables[0]->name);
+    }
+    if (t->hidden_primary_key || near->hidden_primary_key) {
+        return status_hint(cannot_join(t, near),
+                           "Give table \"%s\" a primary key that is not deferrable.",
+                           (t->hidden_primary_key ? t : near)->name);
+    }
+    if (table_is_temporary(d, near) && !table_is_temporary(d, t)) {
+        return status_hint(cannot_join(t, near),
+                           "A permanent table cannot lie in the buckets of a temporary one.");
+    }
+    TRY(colocation_join(d, t, near));
+    if (was.regions != NULL && (will.regions == NULL || strcmp(was.regions, will.regions) != 0)) {
+        return status_hint(cannot_join(t, near),
+                           "Its rows are kept in the regions %s. Give table \"%s\" the same rule.",
+                           was.regions, near->name);
+    }
+    return NULL;
+}
+
+/* A table that stays in another's buckets keeps their number. */
+static struct status *reshard(struct ddl *d, Sherd__V1__TableDesc *t, const struct wanted *w,
+                              bool leaves)
+{
+    if (table_host_id(t) != 0 && (leaves || w->sharding != SHERD__V1__SHARDING__SHARDING_HASH)) {
+        colocation_leave(d, t);
+    }
+    if (t->colocate_with == 0) {
+        t->hash_buckets = w->resets_shards ? 0 : t->hash_buckets;
+        return take_sharding(t, w);
+    }
+    return w->shards == 0 || w->shards == t->hash_buckets
                ? NULL
                : status_hint(
-                     status_new(UNSUPPORTED,
-                                "co-located tables cannot be resharded together with other work"),
-                     "Use an ALTER TABLE with this one command, outside of a transaction block.");
+                     status_new(
+                         UNSUPPORTED,
+                         "changing the number of shards of a co-located table is not supported"),
+                     "It follows when the table that it is placed with gets another number of "
+                     "shards. To "
+                     "give it its own, RESET (colocate_with) first.");
+}
+
+static bool is_reference(const Sherd__V1__TableDesc *t)
+{
+    return t->sharding == SHERD__V1__SHARDING__SHARDING_REFERENCE;
+}
+
+bool sharding_moves_rows(const Sherd__V1__TableDesc *old, const Sherd__V1__TableDesc *t)
+{
+    return old->hash_buckets != t->hash_buckets || old->colocate_with != t->colocate_with;
+}
+
+/* Earlier releases only give shared buckets another number, and only by a job. */
+static struct status *check_version(struct ddl *d, const Sherd__V1__TableDesc *old,
+                                    const Sherd__V1__TableDesc *t)
+{
+    bool is_host = colocation_guests(d, old, false).count > 0;
+    bool is_new = old->colocate_with != t->colocate_with || is_reference(old) != is_reference(t) ||
+                  (is_host && (old->sharding != t->sharding || !move_is_possible(d, old)));
+    return is_new ? version_need(meta_version(d->router->meta), FEATURE_SHARED_BUCKETS) : NULL;
 }
 
 struct status *sharding_plan(struct ddl *d, Sherd__V1__TableDesc *t, size_t n,
@@ -237,6 +285,7 @@ struct status *sharding_plan(struct ddl *d, Sherd__V1__TableDesc *t, size_t n,
     const Sherd__V1__TableDesc old = *t;
     struct wanted w = {.sharding = t->sharding};
     struct datum is_dry = datum_int(0);
+    bool leaves = false;
     for (size_t i = 0; i < n; i++) {
         const PgQuery__DefElem *e = options[i]->def_elem;
         if (strcmp(e->defname, "dry_run") == 0) {
@@ -246,13 +295,14 @@ struct status *sharding_plan(struct ddl *d, Sherd__V1__TableDesc *t, size_t n,
             TRY(take_option(d, e, &w));
         } else if (strcmp(e->defname, "sharding") == 0) {
             w.sharding = SHERD__V1__SHARDING__SHARDING_RANGE;
-        } else if (strcmp(e->defname, "shards") == 0) {
-            t->hash_buckets = 0;
+        } else {
+            w.resets_shards |= strcmp(e->defname, "shards") == 0;
+            leaves |= strcmp(e->defname, "colocate_with") == 0;
         }
     }
     *out_is_dry = is_dry.i != 0;
-    TRY(check_change(d, &old, &w));
-    return take_sharding(t, &w);
+    TRY(w.colocate != NULL ? join(d, t, &w) : reshard(d, t, &w, leaves));
+    return check_version(d, &old, t);
 }
 
 struct status *sharding_alter(struct ddl *d, const Sherd__V1__TableDesc *old,
@@ -264,159 +314,11 @@ struct status *sharding_alter(struct ddl *d, const Sherd__V1__TableDesc *old,
     if (is_dry) {
         return move_dry_run(d, old, t);
     }
-    if (t->hash_buckets == old->hash_buckets) {
-        return commit_table(d, t);
+    if (sharding_moves_rows(old, t)) {
+        return move_is_possible(d, old) ? move_table(d, old, t) : rewrite_table(d, old, t, NULL, 0);
     }
-    return move_is_possible(d, old)
-               ? move_table(d, old, t)
-               : rewrite_table(d, old, t, NULL, 0);
-}
-
-/* Equal values have equal key bytes, and so the same bucket. */
-static bool same_key_bytes(type_oid x, type_oid y)
-{
-    bool x_text = x == TYPE_TEXT || x == TYPE_VARCHAR, y_text = y == TYPE_TEXT || y == TYPE_VARCHAR;
-    return x == y || (type_is_integer(x) && type_is_integer(y)) || (x_text && y_text);
-}
-
-/* Bucket by bucket one shard? What was cut by size before cannot be put together again. */
-static struct status *check_whole(struct ddl *d, const Sherd__V1__TableDesc *near)
-{
-    int n;
-    const struct key_span *buckets = index_spans(d->a, near, near->indexes[0], &n);
-    for (int i = 0; i < n; i++) {
-        struct slice start = buckets[i].start;
-        const struct shard_info *s = shard_map_find(router_meta(d->router), start);
-        if (s != NULL && s->end.len > start.len &&
-            memcmp(s->end.data, start.data, start.len) == 0) {
-            return status_hint(
-                status_sql(INVALID, "55000", "buckets of table \"%s\" have been split by size",
-                           near->name),
-                "Co-locate tables while they are small: a bucket that several tables share is not "
-                "split.");
-        }
-    }
-    return NULL;
-}
-
-/* pg_dump creates all tables without their keys, and adds those after the rows. */
-static struct status *colocate_later(struct ddl *d, Sherd__V1__TableDesc *t,
-                                     const Sherd__V1__TableDesc *near)
-{
-    if (!t->hidden_primary_key) {
-        return status_hint(status_new(UNSUPPORTED, "table \"%s\" has no primary key", near->name),
-                           "Others can be co-located with a table that has one.");
-    }
-    t->sharding = SHERD__V1__SHARDING__SHARDING_HASH;
-    t->hash_buckets = near->hash_buckets;
-    if (!version_has(meta_version(d->router->meta), FEATURE_BOUND_DEFINITIONS)) {
-        ddl_notice(d, "table \"%s\" is not co-located: the upgrade of the cluster is not finished",
-                   t->name);
-        return NULL;
-    }
-    ddl_notice(d, "table \"%s\" will be co-located with table \"%s\" once both have a primary key",
-               t->name, near->name);
-    t->colocate_later_id = near->id;
-    return NULL;
-}
-
-struct status *sharding_colocate(struct ddl *d, Sherd__V1__TableDesc *t,
-                                 const Sherd__V1__TableDesc *near)
-{
-    if (near == NULL) {
-        return NULL;
-    }
-    if (near->hidden_primary_key) {
-        return colocate_later(d, t, near);
-    }
-    const Sherd__V1__IndexDesc *key = t->indexes[0], *theirs = near->indexes[0];
-    bool fits = !t->hidden_primary_key && key->n_columns >= theirs->n_columns;
-    for (size_t i = 0; fits && i < theirs->n_columns; i++) {
-        fits = same_key_bytes(t->columns[key->columns[i]->ordinal]->type,
-                              near->columns[theirs->columns[i]->ordinal]->type) &&
-               strcmp(key->columns[i]->locale, theirs->columns[i]->locale) == 0;
-    }
-    if (!fits) {
-        struct buf b = {0};
-        for (size_t i = 0; i < theirs->n_columns; i++) {
-            const Sherd__V1__ColumnDesc *c = near->columns[theirs->columns[i]->ordinal];
-            buf_printf(&b, "%s%s", i > 0 ? ", " : "",
-                       type_shown(d->a, d->x->env.io, c->type, c->typmod));
-        }
-        struct status *st = status_hint(
-            status_sql(INVALID, "42P16", "table \"%s\" cannot be co-located with table \"%s\"",
-                       t->name, near->name),
-            "Its PRIMARY KEY must begin with columns of the types (%.*s): the key of \"%s\".",
-            (int)b.len, (const char *)b.data, near->name);
-        buf_deinit(&b);
-        return st;
-    }
-    TRY(check_whole(d, near));
-    t->sharding = SHERD__V1__SHARDING__SHARDING_HASH;
-    t->hash_buckets = near->hash_buckets;
-    t->hash_columns = (uint32_t)theirs->n_columns;
-    t->colocate_with = near->id;
-    t->colocate_index = theirs->index_id != PRIMARY_INDEX_ID ? theirs->index_id : 0;
-    return ddl_touch(d, near);
-}
-
-/* ---- co-location that waits for primary keys ---- */
-
-struct waiting_search {
-    struct arena *a;
-    const Sherd__V1__TableDesc *table;
-    struct table_set found;
-};
-
-static bool see_waiting(void *ctx, const Sherd__V1__TableDesc *t)
-{
-    struct waiting_search *s = ctx;
-    if (t->colocate_later_id != 0 &&
-        (t->id == s->table->id || t->colocate_later_id == s->table->id)) {
-        table_set_add(&s->found, s->a, t);
-    }
-    return true;
-}
-
-/* t itself if it waits, or the tables that wait for t. */
-static struct table_set waiting_tables(struct ddl *d, const Sherd__V1__TableDesc *t)
-{
-    struct waiting_search s = {.a = d->a, .table = t};
-    if (t->sharding == SHERD__V1__SHARDING__SHARDING_HASH) {
-        each_table_mentioning(d->catalog, t->id, false, see_waiting, &s);
-    }
-    return s.found;
-}
-
-bool sharding_waits_for_key(struct ddl *d, const Sherd__V1__TableDesc *t)
-{
-    return waiting_tables(d, t).count > 0;
-}
-
-/* If the table does not fit any more, it keeps its key and stays where it is. */
-static struct status *colocate_now(struct ddl *d, const Sherd__V1__TableDesc *t)
-{
-    const Sherd__V1__TableDesc *near = catalog_table_by_id(d->catalog, t->colocate_later_id);
-    Sherd__V1__TableDesc *fresh;
-    if (t->hidden_primary_key || (near != NULL && near->hidden_primary_key)) {
-        return NULL;
-    }
-    TRY(copy_table(d, t, &fresh));
-    fresh->colocate_later_id = 0;
-    struct status *st =
-        near != NULL && near->sharding == SHERD__V1__SHARDING__SHARDING_HASH
-            ? sharding_colocate(d, fresh, near)
-            : status_new(INVALID, "the other table is gone or is no longer sharded by hash");
-    if (!status_is(st, STATUS_INVALID)) {
-        TRY(st);
-        return rewrite_table(d, t, fresh, NULL, 0);
-    }
-    env_notice(
-        &d->x->env,
-        status_sql(INVALID, "01000", "table \"%s\" is not co-located: %s", t->name, st->message),
-        "WARNING");
-    status_free(st);
-    return commit_table(d, fresh);
+    TRY(is_reference(t) && !is_reference(old) ? sharding_request_anew(d, t) : NULL);
+    return commit_table(d, t);
 }
 
 struct status *sharding_add_key(struct ddl *d, const Sherd__V1__TableDesc *t,
@@ -426,60 +328,33 @@ struct status *sharding_add_key(struct ddl *d, const Sherd__V1__TableDesc *t,
     if (catalog_table_by_id(d->catalog, t->colocate_later_id) != NULL) {
         ddl_compare(d, key_id4(d, "table/", t->colocate_later_id));
     }
-    bool waits = sharding_waits_for_key(d, t);
-    TRY(rekey(d, t, pk));
-    struct table_set waiting = waits ? waiting_tables(d, t) : (struct table_set){0};
-    for (int i = 0; i < waiting.count; i++) {
-        TRY(colocate_now(d, table_now(d, waiting.tables[i]->id)));
-    }
-    return NULL;
-}
-
-/* ---- tables that are co-located with one ---- */
-
-struct find_dependent {
-    uint32_t id;
-    bool (*is_gone)(const void *ctx, uint32_t table_id);
-    const void *ctx;
-    const Sherd__V1__TableDesc *found;
-};
-
-static bool see_dependent(void *ctx, const Sherd__V1__TableDesc *t)
-{
-    struct find_dependent *x = ctx;
-    if (t->colocate_with == x->id && !x->is_gone(x->ctx, t->id)) {
-        x->found = t;
-    }
-    return x->found == NULL;
-}
-
-const Sherd__V1__TableDesc *sharding_dependent(struct ddl *d, const Sherd__V1__TableDesc *t,
-                                               bool (*is_gone)(const void *ctx, uint32_t table_id),
-                                               const void *ctx)
-{
-    struct find_dependent x = {.id = t->id, .is_gone = is_gone, .ctx = ctx};
-    if (t->sharding == SHERD__V1__SHARDING__SHARDING_HASH && t->colocate_with == 0) {
-        each_table_mentioning(d->catalog, t->id, false, see_dependent, &x);
-    }
-    return x.found;
+    return rekey(d, t, pk);
 }
 
 /* ---- borders ---- */
 
 void sharding_request(struct ddl *d, const Sherd__V1__TableDesc *t, uint64_t job_id)
 {
-    bool is_reference = t->sharding == SHERD__V1__SHARDING__SHARDING_REFERENCE;
     bool has_buckets = t->sharding == SHERD__V1__SHARDING__SHARDING_HASH && t->hash_buckets > 1 &&
                        t->colocate_with == 0;
-    if (!is_reference && !has_buckets) {
+    if (!is_reference(t) && !has_buckets) {
         return;
     }
     Sherd__V1__JobDesc *j = ARENA_NEW(d->a, Sherd__V1__JobDesc);
     sherd__v1__job_desc__init(j);
     j->id = job_id;
-    j->kind = is_reference ? SHERD__V1__JOB_KIND__JOB_REFERENCE : SHERD__V1__JOB_KIND__JOB_PRESPLIT;
+    j->kind =
+        is_reference(t) ? SHERD__V1__JOB_KIND__JOB_REFERENCE : SHERD__V1__JOB_KIND__JOB_PRESPLIT;
     j->table_id = t->id;
     j->buckets = t->hash_buckets;
-    j->index_id = t->indexes[0]->index_id;
+    j->index_id = (uint32_t)table_row_head(t);
     ddl_put(d, key_id8(d, "job/", job_id), j);
+}
+
+struct status *sharding_request_anew(struct ddl *d, const Sherd__V1__TableDesc *t)
+{
+    uint32_t job_id = 0;
+    TRY(ddl_allocate(d, 1, &job_id));
+    sharding_request(d, t, job_id);
+    return NULL;
 }

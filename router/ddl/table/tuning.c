@@ -327,7 +327,8 @@ struct status *tune_index(struct ddl *d, const struct relation *r, const PgQuery
         }
         tuning_merge(d, l->n_items, l->items, c->subtype == AT(ResetRelOptions), &(*ix)->n_options,
                      &(*ix)->options);
-        TRY(index_sharding_take(d, *ix, l->n_items, l->items, c->subtype == AT(ResetRelOptions)));
+        TRY(index_sharding_take(d, t, *ix, l->n_items, l->items,
+                                c->subtype == AT(ResetRelOptions)));
     }
     return index_sharding_commit(d, r->table, t, *ix);
 }

@@ -200,7 +200,7 @@ static struct status *take_out(struct ddl *d, const Sherd__V1__TableDesc *old,
     t->n_indexes = count;
     ddl_delete(d, key_rel_name(d, t->database_id, t->schema_id, ix->name));
     TRY(commit_table(d, t));
-    schema_wipe(d->schema, t->id, was->index_id, was->index_id + 1);
+    schema_wipe(d->schema, t, was->index_id, was->index_id + 1);
     return NULL;
 }
 
@@ -211,6 +211,7 @@ static struct status *make_primary(struct ddl *d, const Sherd__V1__TableDesc *ol
     TRY(copy_table(d, old, &spare));
     Sherd__V1__IndexDesc *pk = copy_of(spare, was);
     pk->primary = pk->constraint = true;
+    pk->is_colocated = false;
     pk->usable_from = 0;
     index_sharding_clear(d, pk);
     TRY(index_set_order(d, old, pk));

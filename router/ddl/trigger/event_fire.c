@@ -162,7 +162,8 @@ static struct status *stay_online_if_safe(struct ddl *d, const PgQuery__Node *n)
                                                 .commands = &commands,
                                                 .resharded = is_dry ? NULL : &next}));
         d->events->has_ended = true;
-        d->x->is_last = !blocks_cutover(d, t->id);
+        d->x->is_last = !blocks_cutover(d, t->id) &&
+                        !blocks_cutover(d, next.colocate_with != 0 ? next.colocate_with : t->id);
     } else {
         d->x->is_last = !has_triggers(d, "ddl_command_start", d->events->tag) &&
                         !has_triggers(d, "ddl_command_end", d->events->tag);

@@ -101,7 +101,6 @@ static struct fragment *locking_read(const struct locking *k, struct stored_tabl
                             .usable_from = t.desc->indexes[0]->usable_from,
                             .nspans = spans->n,
                             .spans = spans->spans,
-                            .is_apart = t.desc->colocate_with != 0,
                             .columns = ARENA_ARRAY(k->a, int, t.desc->n_columns + 1),
                             .with_key = true,
                             .limit = -1,

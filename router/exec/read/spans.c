@@ -608,7 +608,7 @@ static struct status *first_value(struct evaluation *x, struct key_span span, in
                           .nspans = 1,
                           .spans = &span,
                           .is_lookup = model->is_lookup,
-                          .is_apart = model->is_apart,
+                          .row_place = model->row_place,
                           .entry = model->entry,
                           .nrow_columns = model->nrow_columns,
                           .row_columns = model->row_columns,

@@ -147,7 +147,7 @@ static struct status *look_up(struct writer *w, const struct index_write *iw, in
     fr->schema_version = t->table->version;
     fr->usable_from = ix->usable_from;
     fr->is_lookup = !ix->primary;
-    fr->is_apart = t->table->colocate_with != 0;
+    fr->row_place = index_row_place(t->table, ix);
     fr->nrow_columns = t->ncolumns;
     fr->row_columns = t->row_columns;
     fr->columns = ARENA_ARRAY(a, int, t->ncolumns + 1);

@@ -463,7 +463,7 @@ static struct status *judge_unique(struct judge *j, struct arena *a,
                           .schema_version = t->version,
                           .usable_from = ix->usable_from,
                           .is_lookup = true,
-                          .is_apart = t->colocate_with != 0,
+                          .row_place = index_row_place(t, ix),
                           .limit = -1,
                           .nspans = n};
     fr.row_columns = table_row_columns(a, t, &fr.nrow_columns);

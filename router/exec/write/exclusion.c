@@ -207,7 +207,7 @@ static struct status *read_members(struct exclusion *x, struct fragment fr, memb
     fr.index_id = x->ix->index_id;
     fr.schema_version = x->table->version;
     fr.is_lookup = true;
-    fr.is_apart = x->table->colocate_with != 0;
+    fr.row_place = index_row_place(x->table, x->ix);
     fr.row_columns = table_row_columns(a, x->table, &fr.nrow_columns);
     fr.columns = ARENA_ARRAY(a, int, fr.nrow_columns);
     for (; fr.ncolumns < fr.nrow_columns; fr.ncolumns++) {

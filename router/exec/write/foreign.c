@@ -444,7 +444,7 @@ static struct status *scan_children(struct writer *w, const struct foreign_key *
                           .schema_version = t->version,
                           .usable_from = ix->usable_from,
                           .is_lookup = !ix->primary,
-                          .is_apart = t->colocate_with != 0,
+                          .row_place = index_row_place(t, ix),
                           .with_key = out_row != NULL,
                           .limit = limit,
                           .nspans = 1,

@@ -209,6 +209,7 @@ struct txn_old_index {
     uint32_t table_id, index_id;
     uint32_t old_id;
     uint64_t usable_from; /* at that time */
+    bool is_colocated, was_colocated; /* whether its keys have their ids behind a shared bucket */
 };
 /* From here on, scans of the index read the keys of the old one. */
 void txn_read_old_index(struct txn *t, const struct txn_old_index *index);

@@ -10,7 +10,7 @@
 #include "sql/codec.h"
 #include "stats/usage.h"
 
-enum { BUCKET_BYTES = 2, COLOCATED_HEAD_BYTES = 8 + BUCKET_BYTES + 1, KEY_SHOWN_BYTES = 1024 };
+enum { KEY_SHOWN_BYTES = 1024 };
 
 void conflict_forget(struct session *s)
 {
@@ -36,33 +36,15 @@ void conflict_resolved(struct session *s)
     conflict_forget(s);
 }
 
-/* Finds the index that the key belongs to, and leaves the reader at the key's first column. */
-static const Sherd__V1__IndexDesc *read_head(const Sherd__V1__TableDesc *t, struct reader *r,
-                                             struct slice key)
-{
-    bool is_colocated = key.len >= 4 && get_u32(key.data) != t->id;
-    reader_init(r, key);
-    if (is_colocated) {
-        (void)read_raw(r, COLOCATED_HEAD_BYTES);
-    }
-    struct slice ids = read_raw(r, 8);
-    if (!reader_ok(r) || get_u32(ids.data) != t->id) {
-        return NULL;
-    }
-    const Sherd__V1__IndexDesc *ix = table_index(t, get_u32(ids.data + 4));
-    if (ix != NULL && !is_colocated && index_hash_columns(t, ix) > 0) {
-        (void)read_raw(r, BUCKET_BYTES);
-    }
-    return ix;
-}
-
 /* Appends "(a, b)=(1, 2)". Returns false if the key has no values that mean something to a user. */
-static bool put_key(struct session *s, const Sherd__V1__TableDesc *t, struct slice key,
-                    struct buf *out)
+static bool put_key(struct session *s, const struct catalog *c, const Sherd__V1__TableDesc *t,
+                    struct slice key, struct buf *out)
 {
     SCOPED_ARENA(a);
+    struct key_parts owner = key_parts_of(c, key);
+    const Sherd__V1__IndexDesc *ix = owner.table == t ? owner.index : NULL;
     struct reader r;
-    const Sherd__V1__IndexDesc *ix = read_head(t, &r, key);
+    reader_init(&r, owner.columns);
     if (ix == NULL || ix->inverted || index_is_exclusion(ix) || key.len > KEY_SHOWN_BYTES ||
         (ix->primary && t->hidden_primary_key)) {
         return false;
@@ -101,7 +83,7 @@ static struct status *add_detail(struct session *s, const struct catalog *c,
         buf_printf(&text, "The transaction that committed at timestamp %llu",
                    (unsigned long long)x->commit);
     }
-    if (may_see_keys(s, c, t) && put_key(s, t, buf_slice(&x->key), &key)) {
+    if (may_see_keys(s, c, t) && put_key(s, c, t, buf_slice(&x->key), &key)) {
         buf_printf(&text, " wrote key %.*s", (int)key.len, (const char *)key.data);
     } else {
         buf_printf(&text, " wrote a row");

@@ -19,7 +19,7 @@
 #include "base/mem.h"
 #include "base/release.h"
 #include "base/tcp.h"
-#include "catalog/placement_rule.h"
+#include "catalog/placement/placement_rule.h"
 #include "catalog/site.h"
 #include "catalog/unsupported.h"
 #include "schema/read_only.h"

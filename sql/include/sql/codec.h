@@ -13,6 +13,7 @@
  * table is its primary key. The rows of a table that is co-located with a hash-sharded one lie in
  * the buckets of that one, behind its own rows, so that corresponding rows share a shard:
  *   that table's id | 1 | bucket | 0xFF | own table id | own index id | columns
+ * Secondary indexes may lie there in the same form (router/catalog/placement/colocation.h).
  * No marker is 0xFF, so [.. bucket, .. bucket | 0xFF) are the first table's own rows. An index
  * entry's key is: index columns, then, unless the index is unique and none of its columns is NULL,
  * the primary key columns. Its value is the full primary-index key of the row; a covering index adds
@@ -43,7 +44,13 @@ void key_prefix(struct buf *out, uint32_t table_id, uint32_t index_id);
 void key_put_bucket(struct buf *out, uint16_t bucket);
 /* Behind the bucket: of a co-located table, see above. */
 #define KEY_COLOCATED 0xFFu
+enum { KEY_IDS_BYTES = 8, KEY_BUCKET_END = 10, KEY_COLOCATED_IDS_AT = 11, KEY_COLOCATED_END = 19 };
 void key_put_colocated(struct buf *out, uint32_t table_id, uint32_t index_id);
+/* The table id of a key, and below it its index id. `home` is the ids of the shared buckets in which the
+ * key may lie, or 0. Without it, a column's byte could be taken for the mark. A key without ids gives 0. */
+uint64_t key_ids(struct slice key, uint64_t home);
+/* The same for the key of a row, which shows by itself whether it has a bucket. */
+uint64_t row_key_ids(struct slice key);
 void key_put_datum(struct buf *out, const struct key_column *col, const struct datum *d);
 /* Reads one column; bytes are decoded into the arena (numeric comes back without trailing zeros).
  */

@@ -74,6 +74,13 @@ struct fragment_change {
     struct expr **checks; /* over the new row: false = refused */
 };
 
+/* Where a lookup can expect its rows. */
+enum rows_place {
+    ROWS_UNDER_TABLE, /* Their keys begin with the table's id. */
+    ROWS_IN_BUCKET,   /* Each lies in the bucket of its entry. */
+    ROWS_APART,       /* They lie in another table's buckets, and the entries do not. */
+};
+
 struct fragment {
     uint32_t table_id;
     uint32_t index_id;       /* 1 = primary */
@@ -85,8 +92,7 @@ struct fragment {
     bool is_lookup; /* index_id is secondary: fetch the row by the entry's value. Entries whose row
                      * lies in another shard come back as keys in the reply, for the router to fetch
                      */
-    bool is_apart;  /* of a lookup: the rows do not lie under the table's id (co-located tables).
-                     * For the router, not sent. */
+    enum rows_place row_place; /* For the router, not sent. */
     bool is_keys_only; /* secondary index: produce no row columns, just the entries' values */
     const struct entry_form
         *entry;       /* sql/entry_form.h: the columns come from the entries; or NULL */

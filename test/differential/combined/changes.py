@@ -37,7 +37,7 @@ class Changes:
             (1, "renames", self.set_schema), (8, "types", self.change_type), (1, None, self.add_column), (1, None, self.drop_column),
             (1, "indexes", self.maker.index), (0.5, "indexes", self.reindex), (0.7, None, self.add_check),
             (1, "references", self.add_foreign_key), (1, "partitions", self.reattach), (0.5, "views", self.refresh),
-            (0.3, "sharding", self.reshard), (1, "guards", self.maker.guarded_index),
+            (2, "sharding", self.reshard), (1, "guards", self.maker.guarded_index),
             (0.5, None, lambda table: self.run(f"ANALYZE {self.model.name(table)}")))(table)
 
     def rename(self, prefix, thing, name):
@@ -79,8 +79,6 @@ class Changes:
 
     def change_type(self, table):
         c, m = self.choose, self.model
-        if table.is_colocated:  # sherd refuses to rewrite these
-            return
         indexed = [x for i in m.indexes(table) for x in i.columns]
         commands, types = [], {}
         for column in dict.fromkeys(c.pick(*m.columns(table), *indexed) for _ in range(c.pick(1, 1, 1, 2))):
@@ -93,13 +91,14 @@ class Changes:
                 commands.append(Node(f"ALTER {name} TYPE {types[column, 'type']}", Maybe(using)))
         if commands and self.run(Node(f"ALTER TABLE {m.name(table)} ", Many(commands))):
             self.names.update(types)
+            table.is_retyped |= any(x is table.columns[0] for x, _ in types)
 
     def add_column(self, table):
         c, m = self.choose, self.model
         name, column = self.maker.new_name("c"), Column("int")
         rest = c.pick("", " DEFAULT 4", " NOT NULL DEFAULT 2", f" DEFAULT 3 CHECK ({name} <> 5)", " UNIQUE")
         numbers = [x for x in m.writable(table) if x.kind == "int"]
-        if c.chance(0.4, "generated") and not table.is_colocated:
+        if c.chance(0.4, "generated"):
             rest, column.is_writable = f" GENERATED ALWAYS AS ({self.names[c.pick(*numbers)]} + 2) STORED", False
         if self.run(Node(f"ALTER TABLE {m.name(table)} ADD {name} int", Maybe(rest))):
             table.columns.append(column)
@@ -117,11 +116,9 @@ class Changes:
         """The model does not follow this statement, so it has to be rolled back."""
         c, m = self.choose, self.model
         relation = c.pick(*m.relations(), *m.sequences, *m.domains)
-        if relation.is_colocated or table.is_colocated:  # sherd drops the first of these only together with the others
-            return
         column = self.names[c.pick(*m.columns(table))]
         self.run(c.pick(f"DROP {relation.kind} {m.name(relation)}", f"ALTER TABLE {m.name(table)} DROP {column}")
-                 + c.pick("", " CASCADE", " CASCADE"))
+                 + c.pick(" CASCADE" * relation.is_host, " CASCADE", " CASCADE"))  # Co-located tables depend on their host.
 
     def reindex(self, table):
         if not table.partitions:
@@ -167,5 +164,13 @@ class Changes:
 
     def reshard(self, table):
         """PostgreSQL gets a statement without effect in its place."""
-        if not table.partitions and not table.is_colocated:
-            self.run(f"ALTER TABLE {self.model.name(table)} SET (fillfactor = 100" + only_sherd(", sharding = 'hash', shards = 3") + ")")
+        c, m = self.choose, self.model
+        if table.partitions:
+            return
+        options = c.pick("sharding = 'range'", "sharding = 'reference'", "sharding = 'hash'" + ", shards = 3" * (not table.is_guest))
+        hosts = self.maker.hosts_for(table)
+        if hosts and c.chance(0.7) and not table.is_retyped:
+            host = c.pick(*hosts)
+            options, table.is_guest, host.is_host = f"colocate_with = '{m.name(host)}'", True, True
+        table.is_hashed = table.is_hashed and "'hash'" in options  # The statement may be rolled back.
+        self.run(f"ALTER TABLE {m.name(table)} SET (fillfactor = 100" + only_sherd(f", {options}") + ")")

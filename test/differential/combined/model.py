@@ -65,7 +65,8 @@ class Relation:
         self.primary_key = None
         self.partition_column, self.partitions = None, []
         self.bound = None  # of a partition
-        self.is_hashed = self.is_colocated = False
+        self.is_hashed = False  # surely, while the next three say what may have happened
+        self.is_host = self.is_guest = self.is_retyped = False  # co-location; another type of the first column
         self.rows = []  # as last read: dictionaries from column to text
         self.hot_rows = []  # a few of them, which the statements of an episode prefer
 

@@ -135,15 +135,20 @@ class SchemaMaker:
                     Maybe(" MATCH FULL" if c.chance(0.1) else ""), Maybe(f" ON UPDATE {on_update}"), Maybe(f" ON DELETE {on_delete}"),
                     Maybe(self.deferral(0.4)))
 
+    def hosts_for(self, table):
+        """The tables that it can surely be co-located with."""
+        if table.primary_key is None or table.primary_key.is_deferrable or table.is_host:
+            return []
+        return [t for t in self.model.tables if t is not table and t.is_hashed and not t.is_retyped and t.primary_key
+                and not t.primary_key.is_deferrable and len(t.primary_key.terms) == 1]
+
     def placement(self, table):
         c, m = self.choose, self.model
-        has_plain_key = table.primary_key is not None and not table.primary_key.is_deferrable
-        anchors = [t for t in m.tables if t.is_hashed and t.primary_key and not t.primary_key.is_deferrable
-                   and len(t.primary_key.terms) == 1]
-        if anchors and has_plain_key and c.chance(0.6):
-            anchor = c.pick(*anchors)
-            table.is_colocated = anchor.is_colocated = True
-            return only_sherd(f" WITH (colocate_with = '{m.name(anchor)}')")
+        hosts = self.hosts_for(table)
+        if hosts and c.chance(0.6):
+            host = c.pick(*hosts)
+            table.is_guest = host.is_host = True
+            return only_sherd(f" WITH (colocate_with = '{m.name(host)}')")
         table.is_hashed = c.chance(0.6, "sharding")
         return HASHED if table.is_hashed else ""
 
@@ -200,6 +205,8 @@ class SchemaMaker:
         c, m = self.choose, self.model
         columns = m.columns(table)
         terms = [c.expression(x) if c.chance(0.55) else term_of(x) for x in c.some(columns, 1, c.pick(1, 1, 2))]
+        if (table.is_host or table.is_guest) and c.chance(0.5):  # Such an index lies with its rows.
+            terms = [term_of(table.columns[0]), *(t for t in terms if not t.is_column or table.columns[0] not in t.columns)]
         is_unique = c.chance(0.35) and any(t.columns[0].kind in ("int", "text") for t in terms)
         if is_unique and table.partition_column and not any(t.is_column and table.partition_column in t.columns for t in terms):
             terms.append(term_of(table.partition_column))

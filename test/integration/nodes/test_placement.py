@@ -46,15 +46,13 @@ def errors(c):
     fails(c, f"CREATE TABLE x {pk} WITH (colocate_with = 'nothing')", "42P01")
     fails(c, f"CREATE TABLE x {pk} WITH (colocate_with = 'by_range')", "0A000", "range")
     fails(c, f"CREATE TABLE x {pk} WITH (colocate_with = 'currency')", "0A000", "every node")
-    fails(c, f"CREATE TABLE x {pk} WITH (colocate_with = 'no_key')", "0A000", "primary key")
+    fails(c, "ALTER TABLE by_range SET (colocate_with = 'no_key')", "42P16", "primary key")
+    fails(c, "ALTER TABLE no_key SET (colocate_with = 'no_key')", "22023", "itself")
     fails(c, f"CREATE TABLE x {pk} WITH (colocate_with = 'items')", "22023", "orders")
-    fails(c, f"CREATE TABLE x {pk} WITH (colocate_with = 'orders', shards = 5)", "22023", "has 4")
     fails(c, f"CREATE TABLE x {pk} WITH (colocate_with = 'orders', sharding = 'reference')", "22023", "contradict")
     fails(c, f"CREATE TABLE x {pk} WITH (sharding = 'reference', shards = 2)", "22023")
     fails(c, "CREATE TABLE x (a text PRIMARY KEY) WITH (colocate_with = 'orders')", "42P16", "bigint")
-    fails(c, "CREATE TABLE x (a bigint) WITH (colocate_with = 'orders')", "42P16")
     fails(c, "DROP TABLE orders", "2BP01")
-    fails(c, "DROP TABLE orders CASCADE", "2BP01", "co-located")
     query(c, "DROP TABLE by_range, no_key")
 
 
@@ -77,7 +75,7 @@ def colocated(c):
         used |= one
     assert used == shards_of(c, "orders"), used
     holds_all(c)
-    # Indexes of a co-located table lie elsewhere, and find its rows.
+    # An index that does not begin with the shared key lies elsewhere, and finds the rows.
     query(c, "CREATE INDEX items_what ON items (what)")
     assert query(c, "SELECT count(*) FROM items WHERE what = 'thing 2'") == [(ORDERS,)]
     assert query(c, "SELECT order_id FROM items WHERE what = 'thing 3' ORDER BY what, order_id LIMIT 2") == [(1,), (2,)]

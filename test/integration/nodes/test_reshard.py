@@ -42,8 +42,7 @@ def co_located(s):
     query(conn, "ALTER TABLE o SET (shards = 3, dry_run)")
     expect_text("".join(conn.notices), '"o": 500 rows', '"i": 500 rows', "3 buckets", "would go on")
     same(["sharding=hash", "shards=2"], options(conn, "o"))
-    for sql in "ALTER TABLE i SET (shards = 3)", "ALTER TABLE o RESET (sharding)", "SELECT 1; ALTER TABLE o SET (shards = 3)":
-        refused(conn, sql, "0A000")
+    refused(conn, "ALTER TABLE i SET (shards = 3)", "0A000")
     with HeldUp(s, "o", "SET (shards = 3)") as h:
         query(conn, "UPDATE o SET u = 0 WHERE id = 1; UPDATE o SET u = 1 WHERE id = 2; UPDATE o SET u = 2, tags = '{900}' WHERE id = 1")
         query(h.user, "DELETE FROM i WHERE o = 3; UPDATE o SET id = 903 WHERE id = 3; INSERT INTO i VALUES (903, 2)")
@@ -74,9 +73,8 @@ def event_triggers(s):
     query(conn, "INSERT INTO t VALUES (-2)")
     query(user, "COMMIT")
     moving.result(120)
-    for also, state in ("SELECT 1 / 0", "22012"), ("TABLE near", "0A000"):  # The second would wait for its own lock.
-        query(conn, f"SET my.also = '{also}'")
-        refused(conn, "ALTER TABLE t SET (shards = 4)", state)
+    query(conn, "SET my.also = 'SELECT 1 / 0'")
+    refused(conn, "ALTER TABLE t SET (shards = 4)", "22012")
     query(conn, "SET my.also = $$SELECT 1 / (reloptions = '{sharding=hash,shards=3}')::int FROM pg_class WHERE relname = 't'$$")
     refused(conn, "ALTER TABLE t SET (shards = 4)", "22012")  # A trigger sees the new options.
     query(conn, "SET my.also = $$SELECT 1 / (reloptions IS NULL)::int FROM pg_class WHERE relname = 'log'$$")
@@ -87,6 +85,10 @@ def event_triggers(s):
     query(conn, "SET my.also = 'SELECT'")
     same(["sharding=hash", "shards=3"], options(conn, "t"))
     same([("public.t", 202)], query(conn, "SELECT what, (SELECT count(*) FROM t) FROM log"))
+    query(conn, "SET my.also = 'TABLE near'")  # A job would wait for this lock, so the statement moves the rows itself.
+    query(conn, "ALTER TABLE t SET (shards = 4)")
+    same(["sharding=hash", "shards=4", "colocate_with=t"], options(conn, "near"))
+    query(conn, "SET my.also = 'SELECT'")
     query(conn, "CREATE INDEX ON big (id) WHERE id < 0")
     expect_text("".join(conn.notices), 'CREATE INDEX blocks the writers of table "big"')
     query(user, "BEGIN; INSERT INTO t VALUES (-3)")
@@ -96,7 +98,7 @@ def event_triggers(s):
     expect(moving.exception(), "the statement is done")
     conn = s.start().connect("events")
     await_that(lambda: not query(conn, JOBS), "the job ends", 60)
-    same(["sharding=hash", "shards=3"], options(conn, "t"))
+    same(["sharding=hash", "shards=4"], options(conn, "t"))
 
 
 def primary_key(s):
@@ -111,6 +113,32 @@ def primary_key(s):
         query(conn, "UPDATE k SET id = 3 - id WHERE id < 3")
     same([(1, 2), (2, 1)], query(conn, "SELECT * FROM k WHERE v < 3 ORDER BY id"))
     refused(conn, "INSERT INTO k VALUES (1, 1)", "23505", "k_pkey")
+
+
+def replaced_key(s):
+    conn, command = s.connect(), "DROP CONSTRAINT r_pkey, ADD PRIMARY KEY (v, w)"
+    keys = "SELECT conname, pg_get_constraintdef(oid), obj_description(oid) FROM pg_constraint WHERE conrelid = 'r'::regclass"
+    query(conn, """CREATE TABLE r (id int PRIMARY KEY, v int, w int); CREATE INDEX ON r (w); CREATE PUBLICATION p FOR TABLE r;
+                   INSERT INTO r SELECT i, -i, i % 2 FROM generate_series(1, 200) i; COMMENT ON CONSTRAINT r_pkey ON r IS 'old'""")
+    for change, error, repair in [
+            ("INSERT INTO r VALUES (0, -2, 0)", "23505", "DELETE FROM r WHERE id = 0"),
+            ("INSERT INTO r VALUES (0)", "23502", "DELETE FROM r WHERE id = 0"),
+            ("CREATE VIEW by_key AS SELECT id, v FROM r GROUP BY id", "2BP01", "DROP VIEW by_key"),
+            ("CREATE TABLE child (id int REFERENCES r)", "2BP01", "DROP TABLE child")]:
+        with HeldUp(s, "r", command, error):
+            query(conn, change)
+        same([("r_pkey", "PRIMARY KEY (id)", "old")], query(conn, keys))
+        query(conn, repair)
+    with HeldUp(s, "r", command):
+        query(conn, "UPDATE r SET id = 0 WHERE id = 1; UPDATE r SET v = 7 WHERE id = 2")
+    same([("r_pkey", "PRIMARY KEY (v, w)", None)], query(conn, keys))
+    same([(0,), (2,)], query(conn, "SELECT id FROM r WHERE (v, w) IN ((-1, 1), (7, 0)) ORDER BY v"))
+    query(conn, "INSERT INTO r VALUES (2, 8, 8)")
+    with HeldUp(s, "r", "ADD CONSTRAINT other PRIMARY KEY (v), DROP CONSTRAINT r_pkey"):
+        query(conn, "DELETE FROM r WHERE v = 8")
+    same([("other", "PRIMARY KEY (v)", None)], query(conn, keys))
+    query(conn, "CREATE TABLE r_pkey ()")
+    same([], query(conn, "SELECT * FROM sherd_check()"))
 
 
 def given_up(s):
@@ -173,6 +201,6 @@ if __name__ == "__main__":
     with Server() as server:
         server.start()
         code = run_cases([(f.__name__, lambda f=f: f(server))
-                          for f in (co_located, event_triggers, primary_key, given_up, crashes, by_itself)
+                          for f in (co_located, event_triggers, primary_key, replaced_key, given_up, crashes, by_itself)
                           if f.__name__ in sys.argv or len(sys.argv) == 1])
     sys.exit(code)

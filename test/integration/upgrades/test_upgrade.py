@@ -160,11 +160,37 @@ def expect_covering_after_reindex(conn):
         expect(("Index Only Scan" in plan) == is_covering and query(conn, read) == [(13,)], f"after {statement}: {plan}")
 
 
+SHARED_BUCKET_CHANGES = ("ALTER TABLE guest ALTER n TYPE text", "ALTER TABLE host ALTER id TYPE bigint",
+                         "ALTER TABLE later SET (colocate_with = 'host')", "ALTER TABLE guest RESET (colocate_with)")
+
+
+def expect_old_colocation(conn):
+    """While an older node may still read the tables."""
+    query(conn, "CREATE INDEX ON guest (id, n)")
+    for sql in SHARED_BUCKET_CHANGES:
+        try:
+            query(conn, sql)
+            expect(False, f"{sql} succeeded")
+        except psycopg2.errors.FeatureNotSupported as e:
+            expect_text(str(e), "needs cluster version")
+
+
+def expect_new_colocation(conn):
+    for sql in ("REINDEX TABLE guest", *SHARED_BUCKET_CHANGES):
+        query(conn, sql)
+        rows = query(conn, "SELECT id, n::int FROM host JOIN guest USING (id) JOIN later USING (id) ORDER BY id, n")
+        expect(rows == [(1, 3), (2, 4)], f"after {sql}: {rows}")
+
+
 def forth_back_and_finished(old, version, refusal):
     os.environ["SHERDD"] = old
     with Cluster(3) as c:
         # A row and its index entry lie in different shards, so each insert commits in two phases.
         query(c.connect(1), "CREATE TABLE kept (a int PRIMARY KEY, t text) WITH (sharding = 'hash', shards = 4); CREATE INDEX ON kept (t)")
+        for sql in ("CREATE TABLE host (id int PRIMARY KEY) WITH (sharding = 'hash', shards = 2)", "INSERT INTO host VALUES (1), (2)",
+                    "CREATE TABLE guest (id int PRIMARY KEY, n int) WITH (colocate_with = 'host')",
+                    "INSERT INTO guest VALUES (1, 3), (2, 4)", "CREATE TABLE later (id int PRIMARY KEY)", "INSERT INTO later VALUES (1), (2)"):
+            query(c.connect(1), sql)
         want = answers(c, 1)
         w = Writer(c)
         for node, binary in ((1, SHERDD), (2, SHERDD), (1, old), (1, SHERDD)):  # two of each kind, once this way round
@@ -173,6 +199,7 @@ def forth_back_and_finished(old, version, refusal):
                 expect_same(answers(c, n), want, f"node {n}, while node {node} is new to its release")
         query(c.connect_retry(1), "CREATE TABLE mixed (k int, n numeric); CREATE INDEX ON mixed (k) INCLUDE (n); INSERT INTO mixed VALUES (1, 2)")
         query(c.connect_retry(3), "UPDATE mixed SET n = n + 10")
+        expect_old_colocation(c.connect_retry(1))
         if version < 10:
             expect_plans_without_pins(c.connect_retry(1))
         code, text = upgrade(c, 1, "finish")
@@ -192,6 +219,7 @@ def forth_back_and_finished(old, version, refusal):
             path = os.path.join(c.dir, f"node{n}", "data", "identity")
             await_that(lambda p=path: re.match(rf"sherd-identity 4\n.*version {NEWEST}\n", open(p).read(), re.S), f"node {n} has noted it")
         expect_same(answers(c, 3), want, "after the end")
+        expect_new_colocation(c.connect_retry(1))
         if 1 < version < 10:  # The first release does not record INCLUDE, and from version 10 on the index covers at once.
             expect_covering_after_reindex(c.connect_retry(1))
         c.kill(2)

@@ -47,7 +47,7 @@ def small_tables_are_locked(s):
 
 
 def rows_newer_than_the_snapshot(s):
-    """At REPEATABLE READ they go too; where they can only be deleted one by one, that is a conflict."""
+    """At REPEATABLE READ they go too."""
     a, b = session(s, "repeatable read"), session(s)
     query(a, "CREATE TABLE plain (id int PRIMARY KEY); CREATE TABLE home (id int PRIMARY KEY) WITH (sharding = 'hash', shards = 2);"
              "CREATE TABLE guest (id int PRIMARY KEY) WITH (colocate_with = 'home')")
@@ -56,9 +56,8 @@ def rows_newer_than_the_snapshot(s):
         query(a, f"BEGIN; TABLE home; TRUNCATE {table}; COMMIT")
     query(a, "BEGIN; TABLE home")
     query(b, "INSERT INTO plain VALUES (1); INSERT INTO guest VALUES (1)")
-    query(a, "TRUNCATE plain; SAVEPOINT s")
-    check(query(a, "TABLE plain"), [], "rows that came after the snapshot")
-    expect("40001", lambda: query(a, "TRUNCATE guest"))
+    query(a, "TRUNCATE plain, guest")
+    check(query(a, "TABLE plain UNION TABLE guest"), [], "rows that came after the snapshot")
     query(a, "ROLLBACK")
 
 
@@ -66,7 +65,8 @@ QUERIES = ("SELECT count(*), sum(v), min(name) FROM {t}", "SELECT * FROM {t} WHE
            "SELECT id FROM {t} WHERE id > 1000 ORDER BY id DESC LIMIT 3", "SELECT * FROM {t} WHERE v = 3 ORDER BY v, id",
            "SELECT v FROM {t} WHERE v >= 98 ORDER BY v", "SELECT id FROM {t} WHERE tags @> '{{5}}' ORDER BY id",
            "SELECT id FROM {t} WHERE v = 3 AND id > 1000 ORDER BY id", "SELECT id FROM {t} WHERE v = 3 OR id < 4 ORDER BY id",
-           "SELECT sum(t.v), count(*) FROM {t}_line l JOIN {t} t ON t.id = l.head", "SELECT count(*) FROM {t}_line")
+           "SELECT sum(t.v), count(*) FROM {t}_line l JOIN {t} t ON t.id = l.head", "SELECT count(*) FROM {t}_line",
+           "SELECT * FROM {t} WHERE id = 7 AND name > 'n' ORDER BY name", "SELECT id, name FROM {t} ORDER BY id, name LIMIT 3")
 
 
 def snapshot(conn):
@@ -87,9 +87,13 @@ def answers(conn, table):
 def past_behind_large_tables(s):
     """Through every kind of index, a join and COPY, behind two TRUNCATEs; the table that refers to it is small."""
     conn, past = s.connect(), s.connect()
-    for table, how in (("by_range", ""), ("by_hash", "WITH (sharding = 'hash', shards = 2)")):
+    hashed = "WITH (sharding = 'hash', shards = 2)"
+    for table, how in (("by_range", ""), ("by_hash", hashed), ("host", hashed), ("by_host", "WITH (colocate_with = 'by_hash')")):
         query(conn, f"CREATE TABLE {table} (id int PRIMARY KEY, v int, name text, tags int[]) {how}; CREATE INDEX ON {table} (v);"
                     f"CREATE INDEX ON {table} USING gin (tags); CREATE TABLE {table}_line (head int REFERENCES {table})")
+        if table == "host":
+            query(conn, "CREATE TABLE near (id int PRIMARY KEY) WITH (colocate_with = 'host'); INSERT INTO near VALUES (7)")
+        query(conn, f"CREATE INDEX ON {table} (id, name)")
         states = []
         for rows, truncate in ((2000, "TRUNCATE {} CASCADE"), (1601, "BEGIN; TRUNCATE {} CASCADE; COMMIT")):
             fill(conn, table, rows)

@@ -1,5 +1,6 @@
 /*
- * Tables are resharded, and one gets and loses its primary key, while their rows change.
+ * Tables are resharded and rewritten, one gets and loses its primary key, and one joins and leaves shared
+ * buckets, while their rows change.
  *
  * Each transaction writes the same into the tables that move and into one that does not, so a copy
  * that misses a change, or repeats an old one, differs from it.
@@ -9,7 +10,7 @@
 
 enum { ROWS = 40, CHANGES_MAX = 12, LOOKS_MAX = 24 };
 
-static const char *const tables[] = {"still", "herd", "calf", "lone"};
+static const char *const tables[] = {"still", "herd", "calf", "lone", "stray"};
 enum { TABLES = sizeof(tables) / sizeof(*tables) };
 static int change_count, look_count;
 
@@ -22,7 +23,9 @@ static void setup(struct fiber *f, struct client *c)
         "CREATE TABLE herd (LIKE still INCLUDING ALL) WITH (sharding = 'hash', shards = 2); "
         "CREATE TABLE calf (id bigint PRIMARY KEY REFERENCES herd ON DELETE CASCADE, u int, v int) "
         "WITH (colocate_with = 'herd'); CREATE INDEX ON calf (v) INCLUDE (u); "
-        "CREATE TABLE lone (id int, u int, v int, UNIQUE (u) INCLUDE (v))");
+        "CREATE INDEX calf_near ON calf (id, v); "
+        "CREATE TABLE lone (id int, u int, v int, UNIQUE (u) INCLUDE (v)); "
+        "CREATE TABLE stray (id bigint PRIMARY KEY, u int, v int, UNIQUE (id, u))");
     for (int i = 0; i < TABLES; i++) {
         sql_must(f, c, NULL,
                  "INSERT INTO %s SELECT i, i, 0 FROM generate_series(0, %d) i "
@@ -69,7 +72,18 @@ static void change(struct fiber *f, struct client *c)
         "ALTER TABLE lone ADD PRIMARY KEY (id)",
         "ALTER TABLE lone ADD PRIMARY KEY (u)",
         "ALTER TABLE lone DROP CONSTRAINT lone_pkey",
+        "ALTER TABLE lone DROP CONSTRAINT lone_pkey, ADD PRIMARY KEY (u, id)",
         "ALTER TABLE calf ADD c%d int",
+        "ALTER TABLE stray SET (colocate_with = 'herd')",
+        "ALTER TABLE stray SET (colocate_with = 'herd')",
+        "ALTER TABLE stray RESET (colocate_with)",
+        "ALTER TABLE stray SET (sharding = 'reference')",
+        "ALTER TABLE herd ALTER v TYPE bigint USING v + 0",
+        "ALTER TABLE calf ALTER v TYPE bigint USING v + 0",
+        "CREATE INDEX IF NOT EXISTS herd_near ON herd (id, u)",
+        "CREATE INDEX IF NOT EXISTS calf_late ON calf (id, u)",
+        "DROP INDEX IF EXISTS calf_near",
+        "SELECT sherd_cancel_job(job_id) FROM sherd_jobs WHERE kind = 'reshard'",
         "SELECT sherd_cancel_job(job_id) FROM sherd_jobs WHERE kind = 'reshard'",
     };
     if (!world_may(change_count, CHANGES_MAX)) {

@@ -594,12 +594,17 @@ void put_message(const char *prefix, uint64_t id, const void *message)
     put_sized(prefix, id, 8, message);
 }
 
-void put_table(uint32_t id, uint32_t colocate_with)
+void put_table(uint32_t id, Sherd__V1__Sharding sharding, uint32_t colocate_with)
 {
     Sherd__V1__TableDesc t = SHERD__V1__TABLE_DESC__INIT;
+    Sherd__V1__IndexDesc key = SHERD__V1__INDEX_DESC__INIT;
+    Sherd__V1__IndexDesc *indexes[] = {&key};
+    key.index_id = 1;
+    t.indexes = indexes;
+    t.n_indexes = 1;
     t.id = id;
     t.colocate_with = colocate_with;
-    t.sharding = SHERD__V1__SHARDING__SHARDING_HASH;
+    t.sharding = sharding;
     put_sized(META_PREFIX_TABLE, id, 4, &t);
 }
 

@@ -74,7 +74,7 @@ void look(void);
 void put_sized(const char *prefix, uint64_t id, int id_bytes, const void *message);
 void put_at(struct slice key, const void *message);
 void put_message(const char *prefix, uint64_t id, const void *message);
-void put_table(uint32_t id, uint32_t colocate_with);
+void put_table(uint32_t id, Sherd__V1__Sharding sharding, uint32_t colocate_with);
 void put_presplit(uint64_t id, uint32_t table, uint32_t buckets);
 size_t jobs_left(void);
 void put_node(uint64_t node_id, Sherd__V1__NodeState state, const char *locality);

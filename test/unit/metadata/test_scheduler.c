@@ -677,7 +677,7 @@ static void a_reference_table_is_on_every_node(void **state)
     begin(21, 5, 3);
     observer = 1;
     world_advance(&w, 2 * SECOND);
-    put_table(20000, 0);
+    put_table(20000, SHERD__V1__SHARDING__SHARDING_REFERENCE, 0);
     Sherd__V1__JobDesc job = SHERD__V1__JOB_DESC__INIT;
     char none[] = "";
     job.id = 900;
@@ -723,7 +723,7 @@ static void a_failed_removal_from_a_reference_shard_is_repeated(void **state)
     begin(28, 4, 3);
     observer = 1;
     world_advance(&w, 2 * SECOND);
-    put_table(20000, 0);
+    put_table(20000, SHERD__V1__SHARDING__SHARDING_REFERENCE, 0);
     Sherd__V1__JobDesc job = SHERD__V1__JOB_DESC__INIT;
     job.id = 900;
     job.kind = SHERD__V1__JOB_KIND__JOB_REFERENCE;
@@ -766,9 +766,9 @@ static void shared_buckets_are_not_cut(void **state)
     observer = 1;
     world_boot(&w, 1);
     world_advance(&w, 2 * SECOND);
-    put_table(20000, 0);
-    put_table(20001, 20000);
-    put_table(20002, 0);
+    put_table(20000, SHERD__V1__SHARDING__SHARDING_HASH, 0);
+    put_table(20001, SHERD__V1__SHARDING__SHARDING_HASH, 20000);
+    put_table(20002, SHERD__V1__SHARDING__SHARDING_HASH, 0);
     put_presplit(900, 20000, 4);
     put_presplit(901, 20002, 4);
     world_advance(&w, 3 * SECOND);

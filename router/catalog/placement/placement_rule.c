@@ -1,8 +1,9 @@
 /* See placement_rule.h. The scheduler inherits in the same order: metadata/scheduler/rules.c. */
 #include "placement_rule.h"
 
-#include "acl.h"
-#include "partition.h"
+#include "catalog/acl.h"
+#include "catalog/partition.h"
+#include "colocation.h"
 
 #include <string.h>
 #include <strings.h>
@@ -27,7 +28,7 @@ struct placement_rule database_placement_rule(const struct catalog *c, uint32_t 
 struct placement_rule table_placement_rule(const struct catalog *c, const Sherd__V1__TableDesc *t)
 {
     const Sherd__V1__TableDesc *host =
-        t->colocate_with != 0 ? catalog_table_by_id(c, t->colocate_with) : NULL;
+        table_host_id(t) != 0 ? catalog_table_by_id(c, table_host_id(t)) : NULL;
     struct placement_rule rule = {0};
     for (const Sherd__V1__TableDesc *x = host != NULL ? host : t; x != NULL;
          x = partition_parent(c, x)) {

@@ -1,0 +1,177 @@
+#!/usr/bin/python3
+"""Co-located tables are ordinary tables: test_colocation.py [CASE...]"""
+import subprocess
+import sys
+
+from cluster import query
+from nodes.test_reshard import JOBS, HeldUp, options
+from operations.test_backup import one, refused, same
+from server import Server, await_that, expect, expect_text, run_cases
+
+SCHEMA = """
+    CREATE TABLE tenants (id int PRIMARY KEY, name text) WITH (sharding = 'hash', shards = 3);
+    CREATE TABLE invoices (tenant int REFERENCES tenants, id int, number int, note text, PRIMARY KEY (tenant, id), UNIQUE (tenant, number))
+        WITH (colocate_with = 'tenants');
+    INSERT INTO tenants SELECT i, 't' || i FROM generate_series(1, 20) i;
+    INSERT INTO invoices SELECT t, i, -i, 'n' FROM generate_series(1, 20) t, generate_series(1, 10) i"""
+INSIDE = ["sharding=hash", "shards=3", "colocate_with=tenants"]
+
+
+def fresh(s):
+    conn = s.connect()
+    query(conn, "DROP SCHEMA public CASCADE; CREATE SCHEMA public")
+    query(conn, SCHEMA)
+    await_that(lambda: len(shards(conn, "tenants")) >= 3, "each bucket has a shard")
+    return conn
+
+
+def shards(conn, table):
+    return {x for x, in query(conn, "SELECT shard_id FROM sherd_table_shards WHERE tablename = %s", (table,))}
+
+
+def is_whole(conn):
+    same([(20, 200, -1100)], query(conn, "SELECT (SELECT count(*) FROM tenants), count(*), sum(number) FROM invoices"))
+    same([(10,), (9,)], query(conn, "SELECT id FROM invoices WHERE tenant = '7' AND note = 'n' ORDER BY number LIMIT 2"))
+    same([], query(conn, "SELECT * FROM sherd_check()"))
+
+
+def participants(s, conn, statements):
+    before = s.metric("sherd_shard_commits_total")
+    query(conn, f"BEGIN; {statements}; COMMIT")
+    return s.metric("sherd_shard_commits_total") - before
+
+
+def is_one_commit(s, conn, statements):
+    count = participants(s, conn, statements)
+    expect(count == 1, f"{count} shards have committed {statements}")
+
+
+def notices(conn, sql):
+    conn.notices.clear()
+    query(conn, sql)
+    return "".join(conn.notices)
+
+
+def indexes_lie_with_their_rows(s):
+    conn = fresh(s)
+    query(conn, "CREATE INDEX near ON invoices (tenant, note); CREATE INDEX ON tenants (id, name)")
+    write = "UPDATE tenants SET name = name || 'x' WHERE id = 4; UPDATE invoices SET note = note || 'x' WHERE tenant = 4 AND id = 1"
+    is_one_commit(s, conn, write)
+    refused(conn, "INSERT INTO invoices VALUES (4, 11, -1)", "23505", "(tenant, number)=(4, -1)")
+    query(conn, "ALTER INDEX near SET (sharding = 'range')")
+    expect(participants(s, conn, write) > 1, "the index has left the buckets")
+    query(conn, "ALTER INDEX near RESET (sharding)")
+    query(conn, "REINDEX INDEX CONCURRENTLY near")
+    is_one_commit(s, conn, write)
+    same([(1, 1), (1, 2)], query(conn, "SELECT tenant, id FROM invoices ORDER BY tenant, number DESC LIMIT 2"))
+    query(conn, "DROP INDEX near")
+    is_whole(conn)
+
+
+def joining_and_leaving(s):
+    conn = fresh(s)
+    query(conn, """CREATE TABLE lines (tenant int, id int, amount int, PRIMARY KEY (tenant, id));
+                   CREATE INDEX ON lines (tenant, amount); INSERT INTO lines SELECT tenant, id, 1 FROM invoices""")
+    expect_text(notices(conn, "ALTER TABLE lines SET (colocate_with = 'tenants', dry_run)"), '"lines": 200 rows')
+    with HeldUp(s, "lines", "SET (colocate_with = 'tenants')", "57014") as h:
+        query(conn, f"SELECT sherd_cancel_job({h.job})")
+        await_that(lambda: not query(conn, JOBS), "the job ends", 60)
+    steps = [("SET (colocate_with = 'tenants')", INSIDE), ("RESET (colocate_with)", INSIDE[:2]),
+             ("SET (colocate_with = 'tenants')", INSIDE), ("SET (sharding = 'reference')", ["sharding=reference"]),
+             ("SET (colocate_with = 'tenants')", INSIDE)]
+    for amount, (command, wanted) in enumerate(steps, 2):
+        with HeldUp(s, "lines", command):
+            query(conn, f"UPDATE lines SET amount = {amount} WHERE id = 1")
+        same(wanted, options(conn, "lines"))
+        same([(1,)], query(conn, f"SELECT id FROM lines WHERE tenant = 5 AND amount = {amount}"))
+        same([(200, 180 + 20 * amount)], query(conn, "SELECT count(*), sum(amount) FROM lines"))
+    is_one_commit(s, conn, "UPDATE lines SET amount = 0 WHERE tenant = 2; UPDATE tenants SET name = '' WHERE id = 2")
+    query(conn, "BEGIN; ALTER TABLE lines RESET (colocate_with); ALTER TABLE invoices RESET (colocate_with); ROLLBACK")
+    same(INSIDE, options(conn, "lines"))
+    refused(conn, "ALTER TABLE tenants SET (colocate_with = 'lines')", "22023", "itself co-located")
+    is_whole(conn)
+
+
+def reference_tables(s):
+    conn = fresh(s)
+    placements = "SELECT DISTINCT placement FROM sherd_shards JOIN sherd_table_shards USING (shard_id) WHERE tablename = 'rates'"
+    query(conn, "CREATE TABLE rates AS SELECT generate_series(1, 200) id; ALTER TABLE rates ADD PRIMARY KEY (id)")
+    query(conn, "ALTER TABLE rates SET (sharding = 'reference')")
+    await_that(lambda: query(conn, placements) == [("reference",)], "it has a reference shard")
+    query(conn, "ALTER TABLE rates RESET (sharding)")
+    await_that(lambda: ("reference",) not in query(conn, placements), "its shard is an ordinary one")
+    same([(200,)], query(conn, "SELECT count(*) FROM rates"))
+
+
+def rewrites(s):
+    conn = fresh(s)
+    buckets = shards(conn, "invoices")
+    for change in ("ALTER TABLE tenants ALTER id TYPE bigint", "ALTER TABLE invoices ALTER tenant TYPE bigint",
+                   "ALTER TABLE invoices ADD token uuid DEFAULT gen_random_uuid()", "REINDEX TABLE tenants", "REINDEX INDEX invoices_pkey"):
+        for end in "ROLLBACK", "COMMIT":
+            query(conn, f"BEGIN; {change}; {end}")
+            is_whole(conn)
+    same((INSIDE, buckets), (options(conn, "invoices"), shards(conn, "invoices")))
+    query(conn, "BEGIN; ALTER TABLE tenants SET (shards = 2); COMMIT")
+    same(["sharding=hash", "shards=2", "colocate_with=tenants"], options(conn, "invoices"))
+    is_whole(conn)
+    query(conn, "ALTER TABLE invoices DROP CONSTRAINT invoices_tenant_fkey")
+    expect_text(notices(conn, "ALTER TABLE tenants ALTER id TYPE text"), 'table "invoices" is no longer co-located')
+    same(["sharding=hash", "shards=2"], options(conn, "invoices"))
+    is_whole(conn)
+
+
+def truncation(s):
+    conn = fresh(s)
+    query(conn, "ALTER TABLE invoices DROP CONSTRAINT invoices_tenant_fkey")
+    query(conn, """INSERT INTO tenants SELECT generate_series(21, 1020);
+                   INSERT INTO invoices SELECT id, 0 FROM tenants WHERE id > 20""")  # Smaller tables are emptied row by row.
+    moment = one(conn, "SELECT sherd_snapshot()")
+    counts = "SELECT (SELECT count(*) FROM tenants), count(*) FROM invoices"
+    query(conn, "TRUNCATE tenants")
+    same([(0, 1200)], query(conn, counts))
+    query(conn, "TRUNCATE invoices; INSERT INTO tenants VALUES (1)")
+    same([(1, 0)], query(conn, counts))
+    query(conn, f"SET sherd.as_of = '{moment}'")
+    same([(1020, 1200)], query(conn, counts))
+
+
+def dropping_the_host(s):
+    conn = fresh(s)
+    refused(conn, "DROP TABLE tenants", "2BP01")
+    expect_text(notices(conn, "DROP TABLE tenants CASCADE"), 'table "invoices" is no longer co-located')
+    same([(200, -1100)], query(conn, "SELECT count(*), sum(number) FROM invoices"))
+    same([], query(conn, "SELECT * FROM sherd_check()"))
+
+
+def dumps(s):
+    def tool(name, *arguments, data=b""):
+        done = subprocess.run([name, "-h", "127.0.0.1", "-p", str(s.ports["sql"]), "-U", "sherd", "-d", "sherd", *arguments],
+                              input=data, capture_output=True, check=False)
+        expect(done.returncode == 0, done.stderr.decode())
+        return done.stdout
+
+    conn = fresh(s)
+    write = "UPDATE tenants SET name = '' WHERE id = 4; UPDATE invoices SET number = number WHERE tenant = 4"
+    for selection in (), ("-t", "invoices"):
+        archive = tool("pg_dump", "-Fc", *selection)
+        query(conn, "DELETE FROM invoices")
+        tool("pg_restore", "--clean", "--single-transaction", data=archive)
+        same(INSIDE, options(conn, "invoices"))
+        is_whole(conn)
+        is_one_commit(s, conn, write)
+    query(conn, "CREATE TABLE keyless (id int) WITH (colocate_with = 'tenants')")
+    older = tool("pg_dump", "-Fc", "-t", "keyless")
+    query(conn, "ALTER TABLE tenants SET (shards = 2)")
+    same(["sharding=hash", "shards=2", "colocate_with=tenants"], options(conn, "keyless"))
+    tool("pg_restore", "--clean", "--single-transaction", data=older)
+
+
+if __name__ == "__main__":
+    with Server() as server:
+        server.start()
+        code = run_cases([(f.__name__, lambda f=f: f(server))
+                          for f in (indexes_lie_with_their_rows, joining_and_leaving, reference_tables, rewrites, truncation,
+                                    dropping_the_host, dumps)
+                          if f.__name__ in sys.argv or len(sys.argv) == 1])
+    sys.exit(code)
