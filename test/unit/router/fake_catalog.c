@@ -78,6 +78,7 @@ struct fake_catalog *fake_catalog_create(void)
     db.name = role.name = arena_strdup(c->a, "sherd");
     schema.id = SCHEMA;
     schema.name = arena_strdup(c->a, "public");
+    role.oid = ROLE_FIRST;
     role.login = role.superuser = true;
     show(c, "db/", DATABASE, 4, &db);
     show(c, "schema/", SCHEMA, 4, &schema);
