@@ -10,6 +10,7 @@
 #include "base/log.h"
 #include "base/metrics.h"
 #include "base/scoped.h"
+#include "catalog/table.h"
 #include "group_impl.h"
 #include "metadata/by_hand.h"
 #include "sherd/v1/repair.pb-c.h"
@@ -710,6 +711,40 @@ static void rewrite_in_shared_buckets(void)
     expect(&trial.one, "SELECT count(*) FROM g JOIN h USING (id)", "1");
 }
 
+static void send_late_delete(struct fiber *f, struct cluster_node *n, void *arg)
+{
+    const Sherd__V1__TableDesc *t = arg;
+    SCOPED_ARENA(a);
+    SCOPED_BUF(key);
+    struct datum id = datum_int(1);
+    check(!status_consume(table_index_key(t, t->indexes[0], &id, &key)), "the row has a key");
+    struct txn *txn = txn_begin(n->router, &(struct txn_options){.implicit = true});
+    struct txn_write op = {.kind = SHERD__V1__OP_KIND__OP_DELETE, .key = buf_slice(&key)};
+    struct txn_write_result result;
+    struct status *st = txn_write(f, txn, a, &op, 1, t->id, t->version, true, &result);
+    if (!status_is(st, STATUS_MOVED)) {
+        cluster_fail(&world.cluster, "the late write %s", st != NULL ? st->message : "is served");
+    }
+    status_free(st);
+    txn_rollback(f, txn);
+    trial.is_done = true;
+}
+
+/* A write that was planned before a schema change arrives after it. */
+static void late_write_to_a_bucket(void)
+{
+    share_a_bucket();
+    uint32_t id = (uint32_t)strtoul(ask(&trial.two, "SELECT 'g'::regclass::oid"), NULL, 10);
+    uint8_t own_keys[sizeof(id)];
+    set_u32(own_keys, id);
+    split_before(slice_make(own_keys, sizeof(own_keys)));
+    struct catalog *before = catalog_current(router_catalog(trial.two.node->router));
+    Sherd__V1__TableDesc old = *catalog_table_by_id(before, id);
+    expect(&trial.one, "ALTER TABLE g ADD CHECK (id > 0), ADD v int", "");
+    run_on(trial.two.node, send_late_delete, &old);
+    catalog_unref(before);
+}
+
 /* Once no other table lies in a bucket, it may be split between an index and some of its rows. */
 static void lookup_in_a_split_bucket(void)
 {
@@ -834,6 +869,7 @@ static const struct scenario scenarios[] = {
     CASE(abort_in_a_journal),
     CASE(late_commit_in_a_journal),
     CASE(rewrite_in_shared_buckets),
+    CASE(late_write_to_a_bucket),
     CASE(lookup_in_a_split_bucket),
     CASE(branch_of_a_branch),
     CASE(branch_before_the_history),
