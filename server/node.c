@@ -244,7 +244,11 @@ static void heartbeat_fiber(struct fiber *f, void *arg)
         }
         node_disk_note_load(&q);
         cores_measure(&cores, loop_clock_ns(n->loop));
+        low_latency_note_quota(cores.has_quota && cores.millicores < 1000 * q.n_loop_cpu_us);
         cores_raise_loops(&cores, q.loop_cpu_us, q.n_loop_cpu_us);
+        for (size_t i = 0; i < q.n_replicas; i++) {
+            q.replicas[i]->cpu_us = cores_scale(&cores, q.n_loop_cpu_us, q.replicas[i]->cpu_us);
+        }
         Sherd__V1__MetaHeartbeatReply *r = NULL;
         uint64_t sent_ns = loop_clock_ns(n->loop);
         fiber_set_deadline(f, sent_ns + ms_to_ns(HEARTBEAT_MS * 3));

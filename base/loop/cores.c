@@ -12,7 +12,7 @@
 #include <unistd.h>
 
 #define MEASURE_MS_MIN 500u
-#define LIMIT_READ_MS 60000u /* A container can be resized while it runs. */
+#define LIMIT_READ_MS 5000u /* A container can be resized while it runs. */
 #define SATURATED_US (CPU_LOOP_US / 10 * 9)
 
 unsigned cores_allowed(void)
@@ -58,6 +58,12 @@ void cores_raise_loops(const struct cores_use *use, uint32_t *loop_us, size_t co
     for (size_t i = 0; idle_us > left_us && i < count; i++) {
         loop_us[i] = CPU_LOOP_US - (uint32_t)((CPU_LOOP_US - loop_us[i]) * left_us / idle_us);
     }
+}
+
+uint32_t cores_scale(const struct cores_use *use, size_t loops, uint32_t us)
+{
+    uint64_t scaled = use->has_quota ? (uint64_t)us * loops * 1000 / use->millicores : us;
+    return scaled < us ? us : scaled < CPU_LOOP_US ? (uint32_t)scaled : CPU_LOOP_US;
 }
 
 static const char *variable(void)

@@ -226,7 +226,7 @@ static void expect_post(struct loop_uv *u, uint64_t now)
         u->expect_credit += u->expect_credit < EXPECT_CREDIT_MAX ? EXPECT_GAIN : 0;
         u->expected_until_ns = 0;
     }
-    if (l->expects_post && u->expected_until_ns == 0 && low_latency_is_on() &&
+    if (l->expects_post && u->expected_until_ns == 0 && low_latency_may_spin() &&
         (u->expect_credit > 0 || ++u->expected_count % EXPECT_TRY_EACH == 0)) {
         u->expect_credit = u->expect_credit > EXPECT_COST ? u->expect_credit - EXPECT_COST : 0;
         u->expected_until_ns = now + EXPECT_NS;

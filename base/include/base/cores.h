@@ -30,5 +30,7 @@ void cores_measure(struct cores_use *use, uint64_t now_ns);
 /* A quota, or the process's other threads, can keep saturated loops far below a core each. This raises
  * their CPU times (cpu_rate_us) until their mean is the part of its limit that the process has used. */
 void cores_raise_loops(const struct cores_use *use, uint32_t *loop_us, size_t count);
+/* Likewise for a piece of a loop's work: its CPU time as a part of what the quota leaves each loop. */
+uint32_t cores_scale(const struct cores_use *use, size_t loops, uint32_t us);
 
 #endif

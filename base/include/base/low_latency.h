@@ -12,4 +12,8 @@
 void low_latency_set(bool is_on);
 bool low_latency_is_on(void);
 
+/* If a CPU quota leaves each loop less than a core, spinning takes time from its work. From any thread. */
+void low_latency_note_quota(bool is_tight);
+bool low_latency_may_spin(void);
+
 #endif

@@ -121,6 +121,13 @@ static void loops_are_as_busy_as_the_limit_of_their_process(void **state)
     cores_raise_loops(&(struct cores_use){.used_us = 1000000}, us, 2);
     assert_true(us[0] == 1000000 && us[1] == 1000000);
 
+    struct cores_use quota = {.has_quota = true, .millicores = 500};
+    assert_int_equal(cores_scale(&quota, 2, 100000), 400000);
+    assert_int_equal(cores_scale(&quota, 2, 300000), 1000000);
+    quota.millicores = 4000;
+    assert_int_equal(cores_scale(&quota, 2, 100000), 100000);
+    assert_int_equal(cores_scale(&(struct cores_use){.millicores = 1000}, 2, 100000), 100000);
+
     struct cores_use use = {.millicores = 1};
     cores_measure(&use, 500000000);
     assert_in_range(use.used_us, 100000, 1000000);
