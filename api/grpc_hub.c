@@ -21,7 +21,11 @@
  * The library has one epoll set for the process, so a loop that polled it would read the sockets of
  * all loops. While guests are active, threads therefore do the reading, one more for every few
  * guests, and hand each completion to the loop that started the operation. The loops write their
- * messages themselves. What completes during its start, as most sends do, wakes no thread.
+ * messages themselves.
+ *
+ * What completes during its start wakes no thread, and runs in the same turn. Most sends do, and so does
+ * the receipt of a message that has been waiting. A busy loop thus takes all messages of a stream in one
+ * turn, as on the Raft port. Otherwise they would queue up, and peers would find the link slow.
  */
 #include "grpc_hub.h"
 
@@ -38,7 +42,7 @@
 #include <time.h>
 
 #define BATCH_MAX 512  /* completions taken at once */
-#define DENSE_WAKES 32 /* of the thread, within DENSE_MS: the loop takes over */
+#define DENSE_WAKES 16 /* of the thread, within DENSE_MS: the loop takes over */
 #define DENSE_MS 50
 #define TICK_MS 5
 #define QUIET_TICKS 4      /* in a row without a completion: the thread takes over */
@@ -312,7 +316,8 @@ static void tell_news(struct grpc_hub *h)
 
 void grpc_hub_expect(struct grpc_hub *h)
 {
-    if (h->watch != NULL && (h->awake_credit > 0 || ++h->expected_count % AWAKE_TRY_EACH == 0)) {
+    if (h->watch != NULL && low_latency_may_spin() &&
+        (h->awake_credit > 0 || ++h->expected_count % AWAKE_TRY_EACH == 0)) {
         h->awake_credit = h->awake_credit > AWAKE_COST ? h->awake_credit - AWAKE_COST : 0;
         h->expected_until_ns = h->awake_until_ns = loop_clock_ns(h->loop) + AWAKE_NS;
         loop_uv_stay_awake(h->loop, h->expected_until_ns);
@@ -337,7 +342,9 @@ static void turn_end_run(struct task *t)
 {
     struct grpc_hub *h = CONTAINER_OF(t, struct grpc_hub, turn_end);
     h->refs++;
-    run_tags(&h->after_turn);
+    for (int count = 0; count < BATCH_MAX && !list_is_empty(&h->after_turn);) {
+        count += run_tags(&h->after_turn);
+    }
     if (list_is_empty(&h->after_turn)) {
         loop_defer_cancel(t); /* the poll below covers what they have started */
     }
@@ -438,24 +445,19 @@ static void take_own_completion(struct grpc_hub *h)
     }
     list_push_back(&h->after_turn, &t->link);
     loop_uv_defer_last(h->loop, &h->turn_end);
-    metric_add(h->m_by_loop, 1);
+    metric_add(grpc_hub_may_put_off(h) ? h->m_by_loop : h->m_by_thread, 1);
 }
 
 void grpc_start(struct grpc_hub *h, grpc_call *call, const grpc_op *ops, size_t count,
                 struct grpc_tag *tag)
 {
-    bool has_guests = h->host->guests > 0;
     tag->hub = h;
     GRPC_TAG_GIVE(tag);
-    if (has_guests) {
-        grpc_completion_queue_thread_local_cache_init(h->queue);
-    }
+    grpc_completion_queue_thread_local_cache_init(h->queue);
     grpc_call_error e = grpc_call_start_batch(call, ops, count, tag, NULL);
     ASSERT_MSG(e == GRPC_CALL_OK, "grpc_call_start_batch: %s", grpc_call_error_to_string(e));
-    if (has_guests) {
-        take_own_completion(h);
-    }
-    if (h->watch != NULL) { /* most complete at once, and no socket tells */
+    take_own_completion(h);
+    if (h->watch != NULL) { /* Others may have completed too, and no socket tells. */
         loop_uv_defer_last(h->loop, &h->turn_end);
     }
 }

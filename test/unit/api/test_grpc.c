@@ -736,6 +736,41 @@ static void a_killed_peer_is_noticed_at_once(void **state)
     run(kill_body);
 }
 
+/* The peer sends an answer every 2 ms, and each turn of this loop takes 50 ms. */
+static void busy_body(struct fiber *f, struct world *w)
+{
+    enum { N = 200 };
+    node_down(f, w, 2);
+    pid_t pid = peer_start(&w->ports[2]);
+    connect_link(f, w, 1, 2);
+    struct arena *a = arena_create(0);
+    struct rpc_call *calls = ARENA_ARRAY(a, struct rpc_call, N);
+    for (uint32_t i = 0; i < N; i++) {
+        Sherd__V1__MetaTimestampRequest r = SHERD__V1__META_TIMESTAMP_REQUEST__INIT;
+        r.count = 2 * i;
+        rpc_start(f, w->nodes[1], 2, RPC_META_TIMESTAMP, &r, a, &calls[i]);
+    }
+    assert_null(rpc_wait(f, &calls[0]));
+    int turns = 0;
+    for (; !calls[N - 1].is_done; turns++) {
+        assert_int_equal(usleep(50000), 0);
+        assert_null(fiber_yield(f));
+    }
+    for (uint32_t i = 1; i < N; i++) {
+        assert_null(rpc_wait(f, &calls[i]));
+    }
+    arena_destroy(a);
+    assert_int_equal(kill(pid, SIGKILL), 0);
+    assert_int_equal(waitpid(pid, &(int){0}, 0), pid);
+    node_up(w, 2, 0);
+    assert_in_range(turns, 0, 30); /* The answers come within 8. */
+}
+static void a_busy_loop_takes_all_messages_that_wait(void **state)
+{
+    (void)state;
+    run(busy_body);
+}
+
 /* ---- what speaks garbage ---- */
 
 static void garbage_stream_body(struct fiber *f, struct world *w)
@@ -881,6 +916,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(a_node_of_another_cluster_or_at_a_wrong_address_is_refused),
         cmocka_unit_test(a_node_that_learns_its_id_late_connects_then),
         cmocka_unit_test(a_killed_peer_is_noticed_at_once),
+        cmocka_unit_test(a_busy_loop_takes_all_messages_that_wait),
         cmocka_unit_test(a_node_stream_without_hello_is_refused),
         cmocka_unit_test(front_link_and_node_may_go_in_any_order),
     };
