@@ -443,6 +443,24 @@ static void silent_guest(void)
     expect(&trial.one, CHAIN, "6");
 }
 
+static bool drops_calls_of_others(void *ctx, uint64_t from, uint64_t to, unsigned channel,
+                                  struct slice bytes)
+{
+    (void)ctx;
+    (void)bytes;
+    return from != HOME && to != HOME && channel != SIM_NET_RAFT;
+}
+
+/* The guest's answer comes before the session's router notices its own deadline, as on a busy node. */
+static void slow_guest(void)
+{
+    check(becomes_forwarded(CHAIN, "6") == trial.is_on, "the switch decides");
+    lead_on(NODES, trial.shards[1]);
+    sim_net_filter(world.cluster.net, drops_calls_of_others, NULL);
+    sim_loop_clock(world.cluster.nodes[HOME].loop, 0.8, 0);
+    expect(&trial.one, CHAIN, "6");
+}
+
 static void leases_come_first(void)
 {
     expect(&trial.one, "RESET sherd.read_leases", "");
@@ -850,6 +868,7 @@ static const struct scenario scenarios[] = {
     CASE(deposed_leader),
     CASE(forwarded_read),
     CASE(silent_guest),
+    CASE(slow_guest),
     CASE(leases_come_first),
     CASE(closed_ahead_of_the_log),
     CASE(elected_without_the_oracle),

@@ -272,7 +272,9 @@ static Sherd__V1__ForwardEnd end_of_failure(struct guest *g, const struct status
     if (g->has_conflict || st->code == STATUS_CONFLICT) {
         return END(CONFLICT);
     }
-    if (!is_of_statement(st) || lacks_resource(st) || g->loan.finished != NULL) {
+    /* The deadline of a read may be only its router's patience. That router knows the real one. */
+    bool is_late_read = g->request->is_read && strcmp(st->sqlstate, "57014") == 0;
+    if (!is_of_statement(st) || lacks_resource(st) || is_late_read || g->loan.finished != NULL) {
         return END(DECLINED);
     }
     result_put_error(&g->result, st);
