@@ -35,18 +35,19 @@ void lead_probe_update(struct lead_probe *p, struct meta_client *meta, uint64_t 
 {
     SCOPED_ARENA(a);
     struct lead cluster = lead_of_database(meta, 0);
-    bool is_preferred = cluster.has_spilled || cluster.node_id == node_id;
+    bool is_preferred = lead_prefers(cluster, node_id);
     struct buf exceptions = {0};
     const Sherd__V1__LeadPlan *plan =
         read_message(meta, slice_str(META_KEY_LEAD), &sherd__v1__lead_plan__descriptor, a);
     for (size_t i = 1; plan != NULL && i < plan->n_leads; i++) {
-        const Sherd__V1__LeadDesc *lead = plan->leads[i];
+        const Sherd__V1__LeadDesc *d = plan->leads[i];
+        struct lead lead = {d->node_id, d->has_spilled != 0, cluster.spared_node};
         SCOPED_BUF(key);
         buf_put_slice(&key, slice_str("db/"));
-        buf_put_u32(&key, lead->database_id);
+        buf_put_u32(&key, d->database_id);
         const Sherd__V1__DatabaseDesc *db =
             read_message(meta, buf_slice(&key), &sherd__v1__database_desc__descriptor, a);
-        if (db != NULL && is_preferred != (lead->has_spilled || lead->node_id == node_id)) {
+        if (db != NULL && is_preferred != lead_prefers(lead, node_id)) {
             buf_put(&exceptions, db->name, strlen(db->name) + 1);
         }
     }

@@ -359,6 +359,10 @@ static void print_leads(const Sherd__V1__MetaStatusReply *r)
         printf(" is node %" PRIu64 "%s.\n", r->leads[i]->node_id,
                r->leads[i]->has_spilled ? ", but the leaders are spread over the nodes" : "");
     }
+    if (r->n_leads > 0 && r->leads[0]->spared_node != 0) {
+        printf("Clients should avoid node %" PRIu64 ", which is busy as the metadata leader.\n",
+               r->leads[0]->spared_node);
+    }
 }
 
 /* Nothing if no node has a key. */

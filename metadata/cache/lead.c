@@ -23,7 +23,8 @@ struct lead lead_of_database(struct meta_client *c, uint32_t database_id)
     struct lead found = {.has_spilled = true};
     for (size_t i = 0; i < plan.n_leads; i++) {
         if (i == 0 || plan.leads[i]->database_id == database_id) {
-            found = (struct lead){plan.leads[i]->node_id, plan.leads[i]->has_spilled != 0};
+            found = (struct lead){plan.leads[i]->node_id, plan.leads[i]->has_spilled != 0,
+                                  plan.leads[0]->spared_node};
         }
     }
     return found;

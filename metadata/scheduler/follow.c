@@ -6,9 +6,9 @@
  * with their lead node instead, which gather.c pulls in the same way.
  *
  * The brakes. A pull must have lasted follow_ms. It fades while there is no load, and ends when the
- * load speaks for another node. A node that has pulled its share of all requests gets no more. A
- * group that was moved rests, twice as long each time. Each metadata node remembers the rests of
- * its own moves, also over the terms of others.
+ * load speaks for another node, or when no node sends half of it. A node that has pulled its share of
+ * all requests gets no more. A group that was moved rests, twice as long each time. Each metadata node
+ * remembers the rests of its own moves, also over the terms of others.
  *
  * This file decides; leaders.c moves the shards. Neither that file nor load.c takes away one that is
  * pulled to where it is. A shard with load or with a pull is in every batch (sched_index.h).
@@ -145,6 +145,10 @@ static void consider_staying(const struct pass *p, const Sherd__V1__ShardDesc *d
              d->shard_id, ss->pull.node);
     }
     ss->pull.asked_ns = 0;
+    if (ss->load.caller_node != 0 && ss->load.request_rate >= RATE_MIN &&
+        ss->load.caller_rate * 2 < ss->load.request_rate) {
+        ss->pull.strength_ms = 0;
+    }
     follow_note(p->m, &ss->pull, puller_of(p, d, ss));
     if (ss->load.request_rate > 0 || ss->pull.node != 0) {
         sched_mark(p->m, ss);

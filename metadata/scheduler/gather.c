@@ -22,9 +22,6 @@
 
 #define REPORTED_MS 2000u /* By then, every node that is up has sent a heartbeat. */
 #define ORACLE_PASSES 2u  /* after a change of the plan, in which the shards' transfers begin */
-/* Rests are kept by group id (follow.h), and no group has one of these. */
-#define REST_OF_DATABASE (UINT64_C(1) << 63)
-#define REST_OF_ORACLE (UINT64_C(1) << 62)
 
 /* ---- the plan ---- */
 
@@ -37,6 +34,7 @@ static struct lead_state *add_lead(struct meta_sched *m, const Sherd__V1__LeadDe
     x->plan.base = empty.base; /* It keeps no pointer into the decoded message. */
     x->plan.database = empty.database;
     x->plan.database_id = database_id;
+    x->plan.spared_node = database_id == 0 ? from->spared_node : 0;
     x->changed_ns = loop_now_ns(m->server->loop);
     HASH_ADD(hh, m->leads, plan.database_id, sizeof(database_id), x);
     return x;
@@ -239,8 +237,7 @@ uint64_t gather_leader(struct meta_sched *m, const struct sched_shard *ss)
 bool gather_cannot_fit(struct meta_sched *m, const struct sched_shard *ss)
 {
     const struct lead_state *x = lead_of(m, ss->gathering.owner.database_id);
-    return sched_node_get(m, x->plan.node_id)->heat.full_ms > 0 &&
-           x->sums.rate_at_lead * 2 < x->sums.rate;
+    return sched_node_get(m, x->plan.node_id)->heat.full_ms > 0 && x->failures == 0;
 }
 
 bool gather_holds_replica(struct meta_sched *m, const struct sched_shard *ss, uint64_t node_id)

@@ -16,6 +16,10 @@
 #include "scheduler.h"
 
 #define GATHER_WAIT_FOLLOWS 20u /* how long a load must have been gone, in multiples of follow_ms */
+/* Rests are kept by group id (follow.h), and no group has one of these. */
+#define REST_OF_DATABASE (UINT64_C(1) << 63)
+#define REST_OF_ORACLE (UINT64_C(1) << 62)
+#define REST_OF_SPARING (UINT64_C(1) << 61)
 
 struct lead_state { /* of a database, or of the cluster */
     Sherd__V1__LeadDesc plan;
@@ -48,7 +52,7 @@ struct status *sched_gather(struct fiber *f, struct meta_sched *m) STATUS_MUST_C
 uint64_t gather_node(struct meta_sched *m, const struct sched_shard *ss);
 /* The voter on that node, or else the closest one; 0: any may lead. */
 uint64_t gather_leader(struct meta_sched *m, const struct sched_shard *ss);
-/* Whether its lead node is full although it serves less than half of its database. It must be gathered. */
+/* Whether its lead node is full, so that a spill is to be tried first. The shard must be gathered. */
 bool gather_cannot_fit(struct meta_sched *m, const struct sched_shard *ss);
 /* Whether the shard has had load lately, and therefore keeps its replica on this node. */
 bool gather_holds_replica(struct meta_sched *m, const struct sched_shard *ss, uint64_t node_id);

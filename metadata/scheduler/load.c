@@ -139,6 +139,7 @@ static int64_t own_us(struct meta_sched *m, const struct sched_shard *ss, enum l
  * A replica's own time leaves out RPC, Raft and sockets, so a move shifts a multiple of it. The
  * multiple is taken to be such that the shards explain all the difference between the two nodes,
  * within bounds. A node whose load is one shard thus never passes that shard on to an idle node.
+ * The upper bound doubles with each move of the shard, so that moves end even if it was too low.
  */
 static int64_t shifted_us(struct meta_sched *m, const struct sched_shard *ss, enum load_part part,
                           uint64_t from, uint64_t to)
@@ -156,6 +157,9 @@ static int64_t shifted_us(struct meta_sched *m, const struct sched_shard *ss, en
         return least;
     }
     int64_t explained = led_gap > 0 ? us * busy_gap / led_gap : most;
+    if (ss->heat.rest_ns != 0) {
+        most *= (int64_t)(2 * ss->heat.rest_ns / ms_to_ns(m->server->options.follow_ms));
+    }
     return explained < least ? least : explained > most ? most : explained;
 }
 
@@ -171,9 +175,6 @@ void load_note_move(struct meta_sched *m, const struct sched_shard *ss, enum loa
     struct node_heat *source = heat_of(m, from), *target = heat_of(m, to);
     take_from(&source->busy_us, per_loop(source, us));
     target->busy_us += per_loop(target, us);
-    if (ss->heat.cpu_us >= WARM_US && gather_node(m, ss) == to) {
-        sched_node_get(m, to)->gathered_ns = loop_now_ns(m->server->loop);
-    }
     if (from == ss->leader_node) {
         take_from(&source->led_us, ss->heat.cpu_us);
         target->led_us += ss->heat.cpu_us;
@@ -188,7 +189,10 @@ static bool is_resting(const struct meta_sched *m, const struct sched_shard *ss)
 bool load_allows(struct meta_sched *m, const struct sched_shard *ss, enum load_part part,
                  uint64_t from, uint64_t to)
 {
-    if (ss->heat.cpu_us < WARM_US || !is_enabled(m) || meta_node_low(m->server, from)) {
+    uint64_t unused_ns = loop_now_ns(m->server->loop) - ss->heat.used_ns;
+    bool is_cold = ss->heat.cpu_us < WARM_US &&
+                   (ss->heat.used_ns == 0 || unused_ns > ms_to_ns(m->server->options.follow_ms));
+    if (is_cold || !is_enabled(m) || meta_node_low(m->server, from)) {
         return true;
     }
     int64_t us = shifted_us(m, ss, part, from, to);
@@ -301,11 +305,11 @@ static void measure_shard(struct pass *p, struct sched_shard *ss)
     for (size_t i = 0; i < ss->desc->n_replicas; i++) {
         uint64_t id = ss->desc->replicas[i]->node_id;
         heat_of(p->m, id)->followed_us += id != ss->leader_node ? follower_us(p->m, ss, id) : 0;
+        heat_of(p->m, id)->request_rate += ss->load.request_rate;
     }
     sched_mark(p->m, ss);
     if (r != NULL && r->loop < LOAD_LOOPS_MAX) {
         struct node_heat *n = heat_of(p->m, ss->leader_node);
-        n->request_rate += ss->load.request_rate;
         n->disk_wait_ms += r->disk_wait_ms;
         uint32_t loop_us = meta_node_seen(p->m->server, ss->leader_node)->loop_cpu_us[r->loop];
         h->crowded_ms =

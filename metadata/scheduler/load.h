@@ -44,8 +44,8 @@ struct node_heat {
     uint32_t loops;      /* 0: it does not report its load */
     uint32_t idle_loops; /* these five are of the current pass */
     uint32_t moves;
-    uint64_t request_rate; /* of the warm shards that it leads, as the next two */
-    int64_t led_us;
+    uint64_t request_rate; /* of the warm shards of which it has a replica */
+    int64_t led_us;        /* of those that it leads */
     int64_t led_us_by_loop[LOAD_LOOPS_MAX];
     int64_t followed_us;   /* of its replicas of warm shards that others lead */
     uint64_t disk_wait_ms; /* a second, of the requests of the warm shards that it leads */

@@ -107,7 +107,6 @@ struct sched_node_state {
     int64_t planned;  /* replicas, when the moves and pre-splits under way have ended */
     int64_t leaders;  /* that are balanced by count, when the transfers under way have ended */
     int64_t gathered; /* likewise, the leaders of gathered shards */
-    uint64_t gathered_ns; /* when a gathered shard last began to come to it */
     int64_t moves_in, moves_out, bytes_in;
     int64_t peers; /* nodes with which it shares a shard */
     uint32_t workers[SCHED_WORK_KINDS];
@@ -180,6 +179,7 @@ struct meta_sched {
     uint64_t planned_pass;        /* in which they were last stored */
     uint64_t fits_ms;             /* spill.c: for how long one node could have carried all load */
     uint64_t tried_ns;            /* spill.c: when the last trial began */
+    uint64_t spare_ms; /* spill.c: for how long the load has spoken against spared_node */
     uint64_t shed_ns;             /* load.c: its last move */
     bool splits_late;             /* as in LeadPlan */
     uint64_t upgrade_since_ns;    /* the upgrade could be finished, and nobody does */

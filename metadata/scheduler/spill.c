@@ -7,6 +7,9 @@
  *
  * Either step is on *trial*, and is undone unless it has helped. A step that has passed stays until the
  * load of the whole cluster has fitted half of the lead node for a long wait. Each reversal doubles that wait.
+ *
+ * The metadata leader hands out all timestamps, and that work cannot move. load.c takes its shards away like
+ * those of any busy node. If it stays full, it is *spared*: the clients of spilled databases should avoid it.
  */
 #include "gather.h"
 
@@ -23,6 +26,7 @@
 #define TRIAL_FOLLOWS 2u
 #define RECONNECT_FOLLOWS 4u /* for the clients of a database that has moved */
 #define DOUBLINGS_MAX 6u
+#define BATCH_RATE 50u /* requests a second */
 #define SHARE_MIN 0.02 /* of its node's load; a smaller database is not worth moving */
 /* As multiples of the rate before the step: */
 #define RATE_BETTER 1.05
@@ -120,16 +124,21 @@ static void note_total_load(struct meta_sched *m)
 
 /* ---- taking a step ---- */
 
+/* On an overloaded node, ordinary transactions are long too. */
+static bool is_batch_job(const struct sched_shard *ss)
+{
+    return ss->load.has_costly_txn && ss->load.request_rate < BATCH_RATE;
+}
+
 /* The load may have dropped by chance during a trial, so one that has failed is repeated once. */
 static bool may_try(const struct meta_sched *m, const struct lead_state *x)
 {
     bool is_as_before =
-        x->failed_nodes == m->good_nodes &&
         fabs(x->rate - (double)x->failed_rate) < RATE_CHANGE * (double)x->failed_rate;
-    bool is_barred = (x->failures > 0 && unchanged_ms(m, x) < wait_ms(m, x)) ||
-                     (x->failures > 1 && is_as_before);
-    return x->sums.busiest != NULL && !x->sums.busiest->load.has_costly_txn &&
-           !x->plan.has_spilled && x->plan.trial_rate == 0 && !is_barred;
+    bool is_barred = x->failures > 0 && x->failed_nodes == m->good_nodes &&
+                     (unchanged_ms(m, x) < wait_ms(m, x) || (x->failures > 1 && is_as_before));
+    return x->sums.busiest != NULL && !is_batch_job(x->sums.busiest) && !x->plan.has_spilled &&
+           x->plan.trial_rate == 0 && !is_barred;
 }
 
 static void begin_trial(struct meta_sched *m, struct lead_state *x, uint64_t full_node)
@@ -156,7 +165,7 @@ static uint64_t choose_target(struct meta_sched *m, const struct lead_state *x, 
 }
 
 /* A spill burdens all nodes, so half of the others must have room, and earlier trials must be over. */
-static bool may_spill(struct meta_sched *m, const struct lead_state *x, uint64_t from)
+static bool may_spill(struct meta_sched *m, uint64_t from)
 {
     const struct meta_server_options *o = &m->server->options;
     int balance = 0;
@@ -165,10 +174,6 @@ static bool may_spill(struct meta_sched *m, const struct lead_state *x, uint64_t
         if (id != from && place_node_takes(m, id)) {
             balance += load_has_more_room(m, id, from) ? 1 : -1;
         }
-    }
-    uint64_t gathered_ns = sched_node_get(m, x->plan.node_id)->gathered_ns;
-    if (loop_now_ns(m->server->loop) - gathered_ns < ms_to_ns(o->follow_ms)) {
-        return false; /* Its rate on one node is not known yet. */
     }
     uint64_t since_ms = (loop_now_ns(m->server->loop) - m->tried_ns) / 1000000;
     return balance >= 0 && (m->tried_ns == 0 || since_ms > (TRIAL_FOLLOWS + 1) * o->follow_ms);
@@ -208,13 +213,67 @@ static void relieve(struct meta_sched *m, uint64_t node_id)
             gather_move(m, x, to, "the previous one is full");
         }
     }
-    if (busiest != NULL && may_spill(m, busiest, node_id) && may_try(m, busiest) &&
+    if (busiest != NULL && may_spill(m, node_id) && may_try(m, busiest) &&
         choose_target(m, busiest, node_id) != 0) {
         LOGI("scheduler", "node %" PRIu64 " is full: database %u spills over the other nodes",
              node_id, busiest->plan.database_id);
         begin_trial(m, busiest, node_id);
         busiest->plan.has_spilled = true;
         m->shed_ns = busiest->changed_ns;
+    }
+}
+
+/* ---- sparing the metadata leader ---- */
+
+/* The means of the other nodes that could take this one's clients. */
+struct others {
+    int64_t count, busy_us, led_us;
+};
+
+static struct others measure_others(struct meta_sched *m)
+{
+    struct others all = {0};
+    for (size_t i = 0; i < m->view->node_count; i++) {
+        uint64_t id = m->view->nodes[i]->address->node_id;
+        if (id != m->server->options.node_id && m->view->nodes[i]->role_router &&
+            place_node_takes(m, id)) {
+            all.count++;
+            all.busy_us += heat_of(m, id)->busy_us;
+            all.led_us += heat_of(m, id)->led_us;
+        }
+    }
+    return all.count == 0
+               ? all
+               : (struct others){all.count, all.busy_us / all.count, all.led_us / all.count};
+}
+
+static void spare_metadata_leader(struct meta_sched *m)
+{
+    uint64_t self = m->server->options.node_id, follow_ms = m->server->options.follow_ms;
+    Sherd__V1__LeadDesc *cluster = &m->leads->plan;
+    const struct node_heat *own = heat_of(m, self);
+    struct others others = measure_others(m);
+    bool has_spilled = false;
+    EACH_LEAD(m, x)
+    {
+        has_spilled |= x->plan.has_spilled && x->plan.left_node != 0;
+    }
+    if (!has_spilled || others.count == 0 || cluster->spared_node != self) {
+        cluster->spared_node = 0;
+    }
+    bool is_spared = cluster->spared_node != 0;
+    bool is_needed = others.busy_us >= LOAD_FULL_US && 2 * own->busy_us < others.busy_us;
+    /* It leads no more than the others, and they have room for all that it does. */
+    bool is_bottleneck = has_spilled && others.count > 0 && own->busy_us >= LOAD_FULL_US &&
+                         own->led_us <= others.led_us &&
+                         others.busy_us + own->busy_us / others.count < own->busy_us;
+    m->spare_ms = (is_spared ? is_needed : is_bottleneck) ? m->spare_ms + m->elapsed_ms : 0;
+    if (m->spare_ms >= follow_ms && (is_spared || follow_may_move(m, REST_OF_SPARING))) {
+        LOGI("scheduler", "clients should %s node %" PRIu64 ", which leads the metadata group",
+             is_spared ? "no longer avoid" : "avoid", self);
+        cluster->spared_node = is_spared ? 0 : self;
+        m->spare_ms = 0;
+        m->shed_ns = loop_now_ns(m->server->loop);
     }
 }
 
@@ -240,4 +299,5 @@ void spill_decide(struct meta_sched *m)
             relieve(m, node_id);
         }
     }
+    spare_metadata_leader(m);
 }

@@ -543,6 +543,7 @@ struct status *part_find(struct part *p, struct txn_id id, const Sherd__V1__Hand
 static void adopt(struct part *p, struct work *w)
 {
     w->number = p->next_number++;
+    w->began_ns = loop_now_ns(p->env->loop);
     w->term = p->term;
     w->epoch = p->state->epoch;
     HASH_ADD(by_number, p->by_number, number, sizeof(w->number), w);

@@ -126,7 +126,7 @@ struct work {
     int isolation;         /* Sherd__V1__Isolation */
     uint64_t start;
     uint64_t coordinator_node;
-    uint64_t last_used_ns;
+    uint64_t began_ns, last_used_ns;
     bool is_announced; /* A reply has carried its handle. */
     bool is_waited_on; /* others have waited long for its locks */
     bool cannot_rerun; /* its end would reach a client: part_spare() */

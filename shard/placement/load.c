@@ -144,13 +144,15 @@ void shard_load_applied(struct replica *r)
 
 /* ---- reporting ---- */
 
-/* No gain in speed is worth the end of a transaction that is large, or cannot be run again. */
+/* No gain in speed is worth the end of a transaction that is large, or cannot be run again. Short ones
+ * do not count: a busy shard always has some, and a move or a split waits for them (part_spare()). */
 static bool may_follow_load(const struct part *p)
 {
     LIST_FOREACH(it, &p->works)
     {
         const struct work *w = LIST_ITEM(it, struct work, link);
-        if (w->cannot_rerun || w->pieces != NULL) {
+        bool is_long = loop_now_ns(p->env->loop) - w->began_ns > ms_to_ns(SHARD_SPARE_MS);
+        if ((w->cannot_rerun && is_long) || w->pieces != NULL) {
             return false;
         }
     }

@@ -105,7 +105,7 @@ target_include_directories(staged_sql PRIVATE ${replication_dir} ${shard_dir} ${
 sherd_add_test(staged_sql COMMAND staged_sql NEEDS staged_sql TIMEOUT 120 LABELS sim)
 
 # Large clusters without faults, under a cost model. The programs never take their cluster down.
-foreach(program scale_sim lead_sim large_cluster timestamp_relays commit_costs work_counter)
+foreach(program scale_sim lead_sim spill_sim large_cluster timestamp_relays commit_costs work_counter)
   sherd_executable(${program}
     SOURCES ${program}.c scale_cluster.c scale_cost.c scale_machine.c
     LINK sherd_node_loops sherd_router sherd_shard sherd_metadata sherd_replication sherd_sql sherd_api sherd_base)
@@ -120,6 +120,7 @@ if(SHERD_RUNS_CI)
   sherd_add_test(work_budget COMMAND ${SHERD_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/work_budget.py ${CMAKE_BINARY_DIR}
     NEEDS work_counter TIMEOUT 300 LABELS sim)
 endif()
+sherd_add_test(spill_sim COMMAND spill_sim start 9 1 NEEDS spill_sim TIMEOUT 300 LABELS sim)
 sherd_add_test(large_cluster COMMAND large_cluster NEEDS large_cluster TIMEOUT 120 LABELS sim)
 sherd_add_test(timestamp_relays COMMAND timestamp_relays NEEDS timestamp_relays TIMEOUT 120 LABELS sim)
 

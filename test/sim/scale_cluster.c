@@ -286,6 +286,15 @@ static Sherd__V1__NodeDesc *describe(const struct scale_node *n)
     return d;
 }
 
+static void boot_nodes(size_t from, size_t to)
+{
+    booting = to - from;
+    for (struct scale_node *n = scale.nodes + from; n < scale.nodes + to; n++) {
+        fiber_spawn(n->loop, FIBER_STACK_SMALL, boot, n);
+    }
+    scale_await_zero(&booting);
+}
+
 void scale_start(const struct scale_options *o)
 {
     static char name[] = "scale";
@@ -294,7 +303,8 @@ void scale_start(const struct scale_options *o)
     scale.sim = sim_create(o->seed);
     sim_set_cpu_step(scale.sim, o->cpu_step_ns);
     scale_machines_start();
-    scale.node_count = booting = o->data_nodes + o->metadata_nodes;
+    scale.node_count = o->data_nodes + o->metadata_nodes;
+    ASSERT(o->late_nodes == 0 || o->metadata_nodes == 0);
     if (o->data_nodes == 0 || scale.node_count > CLUSTER_SIZE_MAX || o->loops > LOOPS_MAX) {
         scale_fail("a cluster has 1 to %u nodes of up to %u loops", CLUSTER_SIZE_MAX, LOOPS_MAX);
     }
@@ -303,7 +313,7 @@ void scale_start(const struct scale_options *o)
         .cluster_name = name, .sql_connections_max = 10000, .statement_mb = 16, .workspace_mb = 64};
     first_content = (struct meta_bootstrap){.cluster_name = name,
                                             .cluster_id = 1,
-                                            .node_count = scale.node_count,
+                                            .node_count = scale.node_count - o->late_nodes,
                                             .replication_factor = o->data_nodes >= 3 ? 3 : 1};
     first_content.nodes = mem_zalloc(scale.node_count * sizeof(Sherd__V1__NodeDesc *));
     for (size_t i = 0; i < scale.node_count; i++) {
@@ -316,9 +326,13 @@ void scale_start(const struct scale_options *o)
         n->has_channels = n->loop_count >= LOOPS_FOR_CHANNELS;
         scale_machine_create(n);
         n->loop = n->at[0].thread.loop;
-        fiber_spawn(n->loop, FIBER_STACK_SMALL, boot, n);
     }
-    scale_await_zero(&booting);
+    boot_nodes(0, first_content.node_count);
+}
+
+void scale_grow(void)
+{
+    boot_nodes(first_content.node_count, scale.node_count);
 }
 
 /* ---- clients ---- */

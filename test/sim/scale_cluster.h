@@ -64,6 +64,7 @@ struct scale_node {
 struct scale_options {
     uint64_t seed;
     size_t data_nodes;
+    size_t late_nodes;     /* The last so many of them join only with scale_grow(). */
     size_t metadata_nodes; /* further nodes with only that role; 0: the first data nodes have it */
     uint64_t metadata_speed; /* those run so many times as fast; 0 = 1 */
     unsigned loops;          /* of each data node; 0 = 1 */
@@ -86,6 +87,8 @@ extern struct scale_cluster scale;
 
 /* Returns when all nodes serve. */
 void scale_start(const struct scale_options *o);
+/* Starts the late nodes, and returns when they serve. */
+void scale_grow(void);
 void scale_advance(uint64_t ns);
 /* Runs fn on a fiber of the node, and the world until it has returned. */
 void scale_run(struct scale_node *n, void (*fn)(struct fiber *f, void *arg), void *arg);

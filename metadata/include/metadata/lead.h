@@ -15,9 +15,16 @@
 #define SHARD_MAX_MB_LATE 4096u
 
 struct lead {
-    uint64_t node_id; /* 0: there is none, as during an upgrade or with follow_after: 0s */
-    bool has_spilled; /* No node is better for clients than another. Always set without a node. */
+    uint64_t node_id;     /* 0: there is none, as during an upgrade or with follow_after: 0s */
+    bool has_spilled;     /* Its leaders are on many nodes. Always set without a node. */
+    uint64_t spared_node; /* Once it has spilled, its clients should avoid this one. 0: none */
 };
+
+/* Whether the database's clients should connect to that node. */
+static inline bool lead_prefers(struct lead lead, uint64_t node_id)
+{
+    return lead.has_spilled ? node_id != lead.spared_node : node_id == lead.node_id;
+}
 
 /* With database_id 0, or an unknown one, it returns the cluster's lead node. It does not park. */
 struct lead lead_of_database(struct meta_client *c, uint32_t database_id);

@@ -28,6 +28,7 @@ static struct model {
     double demand;        /* of all clients, in loops of a lead node */
     double spread_cost;   /* of a request of a database whose leaders are apart; otherwise 1 */
     uint64_t client_node; /* 0: the clients are on all nodes */
+    double oracle_cost;   /* of the metadata leader's own work, as a part of the demand */
     double served;        /* the result: how much of the demand */
 } model;
 
@@ -71,6 +72,9 @@ static void run_for(int seconds)
 {
     for (; seconds > 0; seconds--) {
         double busy[NODES + 1] = {0}, most = 1, each = model.demand / (double)fake_count;
+        if (model.oracle_cost > 0) {
+            busy[world_leader(&w)] = model.oracle_cost * model.demand;
+        }
         for (uint32_t i = 0; i < fake_count; i++) {
             double *sum = &busy[fakes[i].leader];
             *sum += each * (common_leader(i % model.databases) != 0 ? 1 : model.spread_cost);
@@ -319,6 +323,41 @@ static const char *a_load_of_four_nodes_is_served(void)
     return NULL;
 }
 
+static const char *a_full_metadata_leader_loses_its_shards_and_clients(void)
+{
+    begin_with(6, 1, SHARDS);
+    model.spread_cost = 1;
+    model.oracle_cost = 0.45;
+    model.demand = 2;
+    run_for(60);
+    uint64_t oracle = world_leader(&w);
+    for (size_t i = 0; i < SHARDS; i++) {
+        EXPECT(fakes[i].leader != oracle);
+    }
+    EXPECT(!lead_prefers(lead(0), oracle) && lead_prefers(lead(0), oracle + 1));
+    EXPECT(rests_for(60) && model.served > 1.9);
+    model.demand = 0.2;
+    run_for(230);
+    EXPECT(is_gathered(0) && lead(0).spared_node == 0);
+    return NULL;
+}
+
+/* A shard's pull toward the lead node, where all clients were, must not outlast their spreading. */
+static const char *leaders_leave_with_the_clients(void)
+{
+    begin_with(3, 1, SHARDS);
+    model.spread_cost = 1;
+    model.demand = 2;
+    model.client_node = 1;
+    for (int i = 0; i < 30 && !lead(0).has_spilled; i++) {
+        run_for(1);
+    }
+    model.client_node = 0;
+    run_for(15);
+    EXPECT(model.served > 1.9 && rests_for(60));
+    return NULL;
+}
+
 static const char *waiting_for_the_disk_spills_too(void)
 {
     begin_with(3, 1, SHARDS);
@@ -420,6 +459,8 @@ static const struct scenario {
     SCENARIO(whole_databases_move_first, NULL),
     SCENARIO(a_moved_database_waits_for_its_clients, NULL),
     SCENARIO(a_load_of_four_nodes_is_served, NULL),
+    SCENARIO(a_full_metadata_leader_loses_its_shards_and_clients, NULL),
+    SCENARIO(leaders_leave_with_the_clients, NULL),
     SCENARIO(waiting_for_the_disk_spills_too, NULL),
     SCENARIO(a_steady_load_comes_to_rest, NULL),
     SCENARIO(a_shard_is_split_at_4_gb, NULL),
