@@ -1,0 +1,159 @@
+#!/usr/bin/python3
+"""What one application with many tenants gains from more machines, beside PostgreSQL. Run it as root.
+
+A machine is a cgroup with a small, equal share of a core, so that nine of them fit on two cores. A share slows down work
+but not timers, and a message can wait for its receiver's next period. So read a rate together with its CPU time.
+docs/reference/benchmarks.md has the method. SHERD_BIN names the directory of the release binaries.
+"""
+import argparse
+import contextlib
+import dataclasses
+import pathlib
+import statistics
+import tempfile
+import time
+
+from machines_rig import Clients, Postgres, Sherd, System, expect
+from systems import await_quiet, in_turn, spread_text
+from table import Table, number
+
+APPLICATIONS = pathlib.Path(__file__).resolve().parent / "applications"
+LAYOUTS = ("billing:plain", "billing:keyed", "boards:plain")
+UNORDERED = "-c sherd.ordered_sequences=off"
+WARM_S = 4  # before a measurement, in which the clients connect and prepare their statements
+STEP_S = 5  # of a timeline
+
+
+@dataclasses.dataclass
+class Sample:
+    rate: float  # requests a second
+    cores: list[float]  # that each machine has used
+    nodes: list[int]  # that had clients
+
+
+class Run:
+    """One application with one of its schemas."""
+
+    def __init__(self, stack: contextlib.ExitStack, layout: str, args: argparse.Namespace) -> None:
+        application, schema = layout.split(":")
+        self.stack, self.layout, self.args = stack, layout, args
+        self.application = APPLICATIONS / application
+        self.schema = self.application / f"{schema}.sql"
+        self.folder = pathlib.Path(args.keep or stack.enter_context(tempfile.TemporaryDirectory(prefix="sherd-machines-")))
+
+    def fill(self, system: System) -> None:
+        system.psql(self.schema, self.application / "rows.sql")
+        await_quiet([system], 10)
+        system.limit(self.args.share)
+
+    def check(self, system: System) -> None:
+        system.limit(None)
+        expect(system.psql(self.application / "check.sql") == "t\n", f"the sums differ on {system.name}")
+
+    def start_sherd(self, count: int) -> Sherd:
+        system = Sherd(self.stack, count, self.folder / f"{self.layout.replace(':', '-')}-{count}", self.args.connect == "lead")
+        self.fill(system)
+        return system
+
+    def clients(self, system: System, options: str = "") -> Clients:
+        return Clients(system, sorted(self.application.glob("*@*.sql")), self.args.clients, options)
+
+    def busy_text(self, sample: Sample) -> str:
+        return " ".join(f"{100 * cores / self.args.share:.0f}" for cores in sample.cores)
+
+    def timeline(self, clients: Clients, seconds: int) -> list[float]:
+        """Keeps the clients going, and prints and returns their rate for each step."""
+        print(f"\n{self.layout} on {clients.system.name}\nsecond  requests  shards moved  clients at; % busy", flush=True)
+        placement, rates = clients.system.placement(), []
+        for second in range(STEP_S, seconds + 1, STEP_S):
+            sample, before, placement = measure(clients, STEP_S), placement, clients.system.placement()
+            rates.append(sample.rate)
+            print(f"{second:6} {sample.rate:9.0f} {len(placement):7} {count_moved(before, placement):5}  "
+                  f"{','.join(map(str, sample.nodes))}; {self.busy_text(sample)}", flush=True)
+        return rates
+
+
+def measure(clients: Clients, seconds: int) -> Sample:
+    """It ends just after a full second of the wall clock, so the next measurement follows without a gap."""
+    began, used = time.time(), clients.system.used_s()
+    first = int(began)
+    clients.run(first + seconds + 0.05 - time.time())
+    cores = [(now - before) / (time.time() - began) for before, now in zip(used, clients.system.used_s())]
+    rates = clients.rates()
+    return Sample(sum(rates[second] for second in range(first, first + seconds)) / seconds, cores, clients.nodes())
+
+
+def count_moved(before: dict[int, object], after: dict[int, object]) -> int:
+    return sum(before.get(shard) != place for shard, place in after.items())
+
+
+def compare(run: Run, table: Table) -> None:
+    args, postgres = run.args, Postgres(run.stack)
+    run.fill(postgres)
+    entrants: list[tuple[System, str]] = [(postgres, "")]
+    for count in args.nodes:
+        system = run.start_sherd(count)
+        with run.clients(system) as clients:
+            run.timeline(clients, args.settle)
+        has_sequences = "serial" in run.schema.read_text()
+        entrants += [(system, options) for options in (["", UNORDERED] if args.unordered and has_sequences else [""])]
+    settled = {system: system.placement() for system, _ in entrants}
+    samples: dict[tuple[System, str], list[Sample]] = {entrant: [] for entrant in entrants}
+    for round_number in range(args.rounds):
+        for entrant in in_turn(entrants, round_number):
+            with run.clients(*entrant) as clients:
+                clients.run(WARM_S)
+                samples[entrant].append(measure(clients, args.seconds))
+    for (system, options), results in samples.items():
+        rates = [sample.rate for sample in results]
+        table.add(run.layout, system.name + (", unordered sequences" if options else ""), number(statistics.median(rates)),
+                  spread_text(rates, [sample.rate for sample in samples[postgres, ""]]),
+                  number(statistics.median(1000 * sum(sample.cores) / sample.rate for sample in results)), len(results[-1].nodes),
+                  count_moved(settled[system], system.placement()), run.busy_text(results[-1]))
+    for system in settled:
+        run.check(system)
+
+
+def grow(run: Run, table: Table) -> None:
+    small, large = run.args.nodes[0], run.args.nodes[-1]
+    system = run.start_sherd(small)
+    with run.clients(system) as clients:
+        before = statistics.mean(run.timeline(clients, run.args.settle)[-3:])
+        system.grow(large)
+        rates = run.timeline(clients, run.args.grow)
+    after, low_s, longest_s = statistics.mean(rates[-3:]), 0, 0
+    for rate in rates:
+        low_s = low_s + STEP_S if rate < 0.9 * before else 0
+        longest_s = max(longest_s, low_s)
+    reached_s = STEP_S * next(step for step, rate in enumerate(rates, 1) if rate >= 0.9 * after)
+    table.add(run.layout, f"{small} to {large}", number(before), number(min(rates)), number(after), longest_s, reached_s)
+    run.check(system)
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("layouts", nargs="*", default=LAYOUTS, metavar="APPLICATION:SCHEMA", help=f"default: {' '.join(LAYOUTS)}")
+    parser.add_argument("--nodes", type=int, nargs="+", default=[3, 9], choices=range(3, 25), metavar="N", help="of each cluster")
+    parser.add_argument("--unordered", action="store_true", help="also measure without ordered sequences")
+    parser.add_argument("--grow", type=int, metavar="SECONDS", help="grow the first cluster to the last size under load, and watch so long")
+    parser.add_argument("--connect", choices=("lead", "any"), default="lead", help="the nodes that answer /lead, or all")
+    parser.add_argument("--share", type=float, default=0.1, help="of a core, for each machine")
+    parser.add_argument("--clients", type=int, default=12, help="at each node; twice as many if only one has clients")
+    parser.add_argument("--settle", type=int, default=120, help="seconds of load in which a cluster places its shards")
+    parser.add_argument("--rounds", type=int, default=3)
+    parser.add_argument("--seconds", type=int, default=8, help="of each measurement")
+    parser.add_argument("--keep", metavar="FOLDER", help="leave the nodes' files and logs in this new folder")
+    args = parser.parse_args()
+    if args.grow:
+        table = Table("application", "nodes", "requests a second before", "lowest", "after", "seconds below 90 % of before",
+                      "seconds to 90 % of after")
+    else:
+        table = Table("application", "system", "requests a second", "ratio", "CPU for each, ms", "nodes with clients", "shards moved",
+                      details=["% busy"])
+    for layout in args.layouts:
+        with contextlib.ExitStack() as stack:
+            (grow if args.grow else compare)(Run(stack, layout, args), table)
+
+
+if __name__ == "__main__":
+    main()
