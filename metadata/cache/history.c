@@ -69,10 +69,12 @@ static bool list_table(void *ctx, struct omap_entry *e)
     const Sherd__V1__TableDesc *t = table_at(a, e);
     l->is_damaged = t == NULL;
     if (t != NULL && (t->view_sql[0] == '\0' || t->materialized != 0)) {
-        struct table_history *x = ARENA_NEW(l->arena, struct table_history);
-        *x = (struct table_history){l->tables, t->colocate_with != 0 ? t->colocate_with : t->id,
-                                    ttl_of(t, l->most)};
-        l->tables = x;
+        const uint32_t ids[] = {t->id, t->colocate_with}; /* Its keys may begin with either. */
+        for (size_t i = 0; i < 2 && ids[i] != 0; i++) {
+            struct table_history *x = ARENA_NEW(l->arena, struct table_history);
+            *x = (struct table_history){l->tables, ids[i], ttl_of(t, l->most)};
+            l->tables = x;
+        }
     }
     return !l->is_damaged;
 }

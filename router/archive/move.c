@@ -43,7 +43,8 @@ static bool has_same_form(const Sherd__V1__TableDesc *was, const Sherd__V1__Tabl
 {
     bool has = is != NULL && is->n_columns == was->n_columns && is->n_indexes == was->n_indexes &&
                is->parent_id == was->parent_id && is->sharding == was->sharding &&
-               is->colocate_with == was->colocate_with;
+               is->colocate_with == was->colocate_with &&
+               is->colocate_later_id == was->colocate_later_id;
     for (size_t i = 0; has && i < is->n_columns; i++) {
         has = is->columns[i]->type == was->columns[i]->type &&
               is->columns[i]->dropped == was->columns[i]->dropped;
@@ -52,6 +53,23 @@ static bool has_same_form(const Sherd__V1__TableDesc *was, const Sherd__V1__Tabl
         has = is->indexes[i]->index_id == was->indexes[i]->index_id;
     }
     return has;
+}
+
+static bool has_same_options(const Sherd__V1__TableDesc *x, const Sherd__V1__TableDesc *y)
+{
+    bool has = x->n_options == y->n_options;
+    for (size_t i = 0; has && i < x->n_options; i++) {
+        has = strcmp(x->options[i], y->options[i]) == 0;
+    }
+    return has;
+}
+
+/* The options that the plan stores would undo a change since then, or lack one of a former host's rule. */
+static bool has_stale_options(struct ddl *d, const struct moving *t, const Sherd__V1__TableDesc *is)
+{
+    bool leaves = table_host_id(is) != 0 && table_host_id(t->fresh) == 0;
+    return (!has_same_options(t->old, t->fresh) && !has_same_options(t->old, is)) ||
+           (leaves && !colocation_left_with_rule(d, t->fresh, table_host_id(is)));
 }
 
 static struct status *overtaken(const struct moving *t)
@@ -69,7 +87,7 @@ static struct status *check_new_key(struct ddl *d, const struct moving *t,
     if (!is->hidden_primary_key) {
         TRY(key_has_dependents(d, is, &is_needed));
         is_needed |=
-            is->indexes[0]->is_replica_identity || is->n_heirs > 0 || colocation_concerns(d, is);
+            is->indexes[0]->is_replica_identity || is->n_heirs > 0 || colocation_ties_key(d, is);
     }
     bool keeps_name = !is->hidden_primary_key && strcmp(is->indexes[0]->name, name) == 0;
     return is_needed || (!keeps_name && relation_exists(d, is->schema_id, name)) ? overtaken(t)
@@ -103,7 +121,7 @@ static struct status *check_fit(struct ddl *d, const struct move *m)
     TRY(move_group(d, m->v[0].old, &now));
     for (const struct moving *t = m->v; t < m->v + m->n; t++) {
         const Sherd__V1__TableDesc *is = catalog_table_by_id(d->catalog, t->old->id);
-        if (now.n != m->n || !has_same_form(t->old, is) ||
+        if (now.n != m->n || !has_same_form(t->old, is) || has_stale_options(d, t, is) ||
             (t == m->v && t->fresh->colocate_with != 0 && !has_host(d, t))) {
             return overtaken(t);
         }
@@ -174,15 +192,6 @@ static struct status *catch_up(struct fiber *f, struct move *m)
 
 /* ---- the switch ---- */
 
-static bool has_same_options(const Sherd__V1__TableDesc *x, const Sherd__V1__TableDesc *y)
-{
-    bool has = x->n_options == y->n_options;
-    for (size_t i = 0; has && i < x->n_options; i++) {
-        has = strcmp(x->options[i], y->options[i]) == 0;
-    }
-    return has;
-}
-
 /* The table as it is now, with the new keys. */
 static struct status *put_table(struct ddl *d, const struct moving *t)
 {
@@ -212,7 +221,7 @@ static struct status *put_table(struct ddl *d, const struct moving *t)
     ASSERT(next->next_index_id >= t->fresh->next_index_id);
     TRY(move_references(d, now, next));
     if (next->colocate_with != 0 && next->colocate_with != now->colocate_with) {
-        TRY(ddl_touch(d, table_now(d, next->colocate_with)));
+        TRY(colocation_touch_host(d, next->colocate_with));
     }
     TRY(next->sharding != now->sharding && !move_splits_first(t) ? sharding_request_anew(d, next)
                                                                  : NULL);
@@ -225,7 +234,7 @@ static struct status *lock_tables(struct ddl *d, const struct move *m)
 {
     TRY(check_fit(d, m));
     if (m->v[0].fresh->colocate_with != 0) {
-        ddl_compare(d, key_id4(d, "table/", m->v[0].fresh->colocate_with));
+        colocation_hold_host(d, m->v[0].fresh->colocate_with);
     }
     for (int i = 0; i < m->n; i++) {
         const Sherd__V1__TableDesc *t = table_now(d, m->v[i].old->id);
@@ -242,11 +251,13 @@ static struct status *prepare_switch(struct ddl *d, struct move *m)
     TRY(lock_tables(d, m));
     TRY(bug_on(BUG_MOVE_NO_LAST_ROUND) ? NULL : next_round(d->f, m));
     crash_at(CRASH_MOVE_LOCKED);
+    struct table_set guests = colocation_guests(d, m->v[0].old, true);
     for (int i = 0; i < m->n; i++) {
         TRY(catalog_table_by_id(d->catalog, m->v[i].old->id) != NULL
                 ? put_table(d, &m->v[i])
                 : status_new(CONFLICT, "the schema change was aborted by another router"));
     }
+    TRY(colocation_dismiss(d, m->v[0].old->id, &guests));
     return job_end(d, m->run);
 }
 

@@ -28,6 +28,7 @@
 #include "router_internal.h"
 
 #include "base/check.h"
+#include "base/log.h"
 #include "base/mem.h"
 #include "base/turn.h"
 #include "ddl/type/collations.h"
@@ -314,6 +315,10 @@ void ddl_notice(struct ddl *d, const char *fmt, ...)
     va_start(ap, fmt);
     vsnprintf(text, sizeof(text), fmt, ap);
     va_end(ap);
+    if (d->x == NULL) { /* A job has no client. */
+        LOGI("ddl", "%s", text);
+        return;
+    }
     env_notice(&d->x->env, status_sql(INVALID, "00000", "%s", text), "NOTICE");
 }
 

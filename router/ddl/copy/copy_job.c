@@ -26,8 +26,8 @@ struct status *job_left_running(uint64_t id, struct status *cause)
         status_new(UNKNOWN_OUTCOME, "the statement has ended before job %" PRIu64, id);
     st = status_detail(st, "The cause was: %s.", cause->message);
     status_free(cause);
-    return status_hint(st,
-                       "It may have finished or may still be running; see pg_catalog.sherd_jobs.");
+    return status_hint(st, "It is listed in pg_catalog.sherd_jobs while it runs. After that, look "
+                           "whether it has made its change.");
 }
 
 struct status *job_create(struct ddl *d, Sherd__V1__ArchiveJob *record, struct active_job **out)

@@ -322,11 +322,7 @@ struct status *move_dry_run(struct ddl *d, const Sherd__V1__TableDesc *t,
         return status_new(INVALID, "dry_run cannot be combined with other commands of ALTER TABLE");
     }
     if (!sharding_moves_rows(t, wanted)) {
-        ddl_notice(d,
-                   t->sharding == wanted->sharding
-                       ? "table \"%s\" is sharded like that already"
-                       : "the rows of table \"%s\" would keep their keys; nothing was changed",
-                   t->name);
+        ddl_notice(d, "table \"%s\" is sharded like that already", t->name);
         return NULL;
     }
     TRY(version_need(meta_version(d->router->meta), FEATURE_BACKUP));

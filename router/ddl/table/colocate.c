@@ -5,6 +5,7 @@
 #include "analyze/analyze.h"
 #include "catalog/mentions.h"
 #include "catalog/partition.h"
+#include "ddl/trigger/event_trigger.h"
 #include "router_internal.h"
 
 #include "base/scoped.h"
@@ -40,6 +41,28 @@ struct table_set colocation_guests(struct ddl *d, const Sherd__V1__TableDesc *t,
 bool colocation_concerns(struct ddl *d, const Sherd__V1__TableDesc *t)
 {
     return table_host_id(t) != 0 || table_home(t) != 0 || colocation_guests(d, t, true).count > 0;
+}
+
+bool colocation_ties_key(struct ddl *d, const Sherd__V1__TableDesc *t)
+{
+    return t->colocate_later_id != 0 || colocation_guests(d, t, true).count > 0;
+}
+
+/* ---- locks ---- */
+
+void colocation_hold_host(struct ddl *d, uint32_t host_id)
+{
+    struct ddl_locking outer = ddl_lock_in(d, TABLE_SHARE_UPDATE_EXCLUSIVE);
+    ddl_compare(d, key_id4(d, "table/", host_id));
+    d->locking = outer;
+}
+
+struct status *colocation_touch_host(struct ddl *d, uint32_t host_id)
+{
+    struct ddl_locking outer = ddl_lock_in(d, TABLE_SHARE_UPDATE_EXCLUSIVE);
+    struct status *st = ddl_touch(d, table_now(d, host_id));
+    d->locking = outer;
+    return st;
 }
 
 /* ---- joining and leaving ---- */
@@ -98,11 +121,12 @@ static struct status *keys_differ(struct ddl *d, const Sherd__V1__TableDesc *t,
         buf_printf(&types, "%s%s", i > 0 ? ", " : "",
                    type_shown(d->a, d->x->env.io, c->type, c->typmod));
     }
-    return status_hint(
-        status_sql(INVALID, "42P16", "table \"%s\" cannot be co-located with table \"%s\"", t->name,
-                   host->name),
-        "Its PRIMARY KEY must begin with columns of the types (%.*s): the key of \"%s\".",
-        (int)types.len, (const char *)types.data, host->name);
+    return status_hint(status_sql(INVALID, "42P16",
+                                  "table \"%s\" cannot be co-located with table \"%s\"", t->name,
+                                  host->name),
+                       "Its PRIMARY KEY must begin with columns of the types (%.*s) and the "
+                       "collations of the key of \"%s\".",
+                       (int)types.len, (const char *)types.data, host->name);
 }
 
 /* A bucket that was split by size before is not put together again. */
@@ -150,14 +174,33 @@ struct status *colocation_join(struct ddl *d, Sherd__V1__TableDesc *t,
     return NULL;
 }
 
-static void take_rule(struct ddl *d, Sherd__V1__TableDesc *t, const Sherd__V1__TableDesc *host)
+static char **rule_for_guests(struct ddl *d, const Sherd__V1__TableDesc *host, size_t *out_count)
 {
     struct placement_rule rule = {0};
     for (const Sherd__V1__TableDesc *x = host; x != NULL; x = partition_parent(d->catalog, x)) {
         rule = placement_inherit(rule, placement_of_table(x));
     }
+    return placement_as_options(d->a, &rule, out_count);
+}
+
+bool colocation_left_with_rule(struct ddl *d, const Sherd__V1__TableDesc *t, uint32_t host_id)
+{
     size_t count = 0;
-    char **parts = placement_as_options(d->a, &rule, &count);
+    size_t own_count = 0;
+    struct placement_rule own_rule = placement_of_table(t);
+    char **parts = rule_for_guests(d, catalog_table_by_id(d->catalog, host_id), &count);
+    char **own = placement_as_options(d->a, &own_rule, &own_count);
+    bool is_same = count == own_count;
+    for (size_t i = 0; is_same && i < count; i++) {
+        is_same = strcmp(parts[i], own[i]) == 0;
+    }
+    return is_same;
+}
+
+static void take_rule(struct ddl *d, Sherd__V1__TableDesc *t, const Sherd__V1__TableDesc *host)
+{
+    size_t count = 0;
+    char **parts = rule_for_guests(d, host, &count);
     char **options = ARENA_ARRAY(d->a, char *, t->n_options + count + 1);
     for (size_t i = 0; i < t->n_options + count; i++) {
         options[i] = i < t->n_options ? t->options[i] : parts[i - t->n_options];
@@ -234,12 +277,18 @@ struct status *colocation_of_new(struct ddl *d, Sherd__V1__TableDesc *t)
     if (host == NULL) {
         return NULL;
     }
+    if (table_is_temporary(d, host) && !table_is_temporary(d, t)) {
+        ddl_notice(d, "table \"%s\" is not co-located, because table \"%s\" is temporary", t->name,
+                   host->name);
+        t->colocate_later_id = 0;
+        return NULL;
+    }
     if (!t->hidden_primary_key && !host->hidden_primary_key) {
         TRY(colocation_join(d, t, host));
         for (size_t i = 0; i < t->n_indexes; i++) {
             place_index(d, t, t->indexes[i]);
         }
-        return ddl_touch(d, host);
+        return colocation_touch_host(d, host->id);
     }
     if (version_has(meta_version(router_meta(d->router)), FEATURE_BOUND_DEFINITIONS)) {
         wait_for_keys(d, t, host);
@@ -289,14 +338,48 @@ void colocation_refit(struct ddl *d, const Sherd__V1__TableDesc *old, Sherd__V1_
     }
 }
 
+void colocation_lock_followers(struct ddl *d, const Sherd__V1__TableDesc *old,
+                               const Sherd__V1__TableDesc *fresh, const struct table_set *guests)
+{
+    if (guests->count > 0 && !keeps_buckets(d, old, fresh)) {
+        for (int i = 0; i < guests->count; i++) {
+            ddl_compare(d, key_id4(d, "table/", guests->ids[i]));
+        }
+    }
+}
+
+static struct status *stop_waiting(struct ddl *d, const Sherd__V1__TableDesc *t)
+{
+    Sherd__V1__TableDesc *next = NULL;
+    TRY(copy_table(d, t, &next));
+    ddl_notice(d, "table \"%s\" will not be co-located with table \"%s\"", t->name,
+               table_now(d, t->colocate_later_id)->name);
+    colocation_leave(d, next);
+    return commit_table(d, next);
+}
+
+struct status *colocation_dismiss(struct ddl *d, uint32_t host_id, const struct table_set *guests)
+{
+    for (int i = 0; i < guests->count; i++) {
+        const Sherd__V1__TableDesc *t = catalog_table_by_id(d->catalog, guests->ids[i]);
+        if (t != NULL && t->colocate_later_id == host_id &&
+            status_consume(colocation_check_host(d, table_now(d, host_id)))) {
+            TRY(stop_waiting(d, t));
+        }
+    }
+    return NULL;
+}
+
 struct status *colocation_follow(struct ddl *d, uint32_t host_id, const struct table_set *guests)
 {
+    TRY(colocation_dismiss(d, host_id, guests));
     for (int i = 0; i < guests->count; i++) {
         const Sherd__V1__TableDesc *host = table_now(d, host_id);
         const Sherd__V1__TableDesc *t = table_now(d, guests->ids[i]);
         bool is_settled = t->colocate_with != 0 ? table_home(t) == table_row_head(host)
                                                 : t->hidden_primary_key || host->hidden_primary_key;
-        if (!is_settled) {
+        if (table_host_id(t) == host_id && !is_settled) {
+            TRY(ddl_events_rewrite(d, t->id, REWRITE_COLUMN));
             Sherd__V1__TableDesc *fresh = NULL;
             TRY(copy_table(d, t, &fresh));
             TRY(rewrite_table(d, t, fresh, NULL, 0));
@@ -314,14 +397,16 @@ struct status *colocation_release(struct ddl *d, const Sherd__V1__TableDesc *hos
             continue;
         }
         const Sherd__V1__TableDesc *t = table_now(d, guests.ids[i]);
+        if (t->colocate_with == 0) {
+            TRY(stop_waiting(d, t));
+            continue;
+        }
         Sherd__V1__TableDesc *fresh = NULL;
         TRY(copy_table(d, t, &fresh));
         colocation_leave(d, fresh);
-        if (t->colocate_with != 0) {
-            ddl_notice(d, "table \"%s\" is no longer co-located with table \"%s\"", t->name,
-                       host->name);
-        }
-        TRY(t->colocate_with != 0 ? rewrite_table(d, t, fresh, NULL, 0) : commit_table(d, fresh));
+        ddl_notice(d, "table \"%s\" is no longer co-located with table \"%s\"", t->name,
+                   host->name);
+        TRY(rewrite_table(d, t, fresh, NULL, 0));
     }
     return NULL;
 }

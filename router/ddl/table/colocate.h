@@ -13,6 +13,11 @@
 #include "catalog/table_set.h"
 #include "ddl/ddl.h"
 
+/* Keep other schema changes away from the host, but not its readers and writers. The second also lets those
+ * that were planned before start over. */
+void colocation_hold_host(struct ddl *d, uint32_t host_id);
+struct status *colocation_touch_host(struct ddl *d, uint32_t host_id) STATUS_MUST_CHECK;
+
 /* Whether other tables can lie in the buckets of this one. */
 struct status *colocation_check_host(struct ddl *d,
                                      const Sherd__V1__TableDesc *host) STATUS_MUST_CHECK;
@@ -21,6 +26,8 @@ struct status *colocation_join(struct ddl *d, Sherd__V1__TableDesc *t,
                                const Sherd__V1__TableDesc *host) STATUS_MUST_CHECK;
 /* Changes only the descriptor. The table stays sharded by hash, and takes over its host's placement rule. */
 void colocation_leave(struct ddl *d, Sherd__V1__TableDesc *t);
+/* Whether t, which has left the host, has the rule that it would take over now. */
+bool colocation_left_with_rule(struct ddl *d, const Sherd__V1__TableDesc *t, uint32_t host_id);
 /* For a new table with colocate_later_id, once its indexes are known. */
 struct status *colocation_of_new(struct ddl *d, Sherd__V1__TableDesc *t) STATUS_MUST_CHECK;
 /* Chooses the buckets of `fresh`, a new form of `old` whose indexes are about to get new ids. */
@@ -37,7 +44,15 @@ void index_renumber(struct ddl *d, Sherd__V1__TableDesc *t, Sherd__V1__IndexDesc
 struct table_set colocation_guests(struct ddl *d, const Sherd__V1__TableDesc *t, bool with_waiting);
 /* Whether t shares buckets, has done so, or is going to. */
 bool colocation_concerns(struct ddl *d, const Sherd__V1__TableDesc *t);
-/* After a rewrite of the host, rewrites those of its guests that must move. */
+/* Whether another primary key would move other tables, or end a wait. A job cannot do that. */
+bool colocation_ties_key(struct ddl *d, const Sherd__V1__TableDesc *t);
+/* Before a rewrite of the host, adds the locks of the guests that must move, so that all are taken at once. */
+void colocation_lock_followers(struct ddl *d, const Sherd__V1__TableDesc *old,
+                               const Sherd__V1__TableDesc *fresh, const struct table_set *guests);
+/* After a change of the host's sharding, ends the waits of its guests if it can have none any more. */
+struct status *colocation_dismiss(struct ddl *d, uint32_t host_id,
+                                  const struct table_set *guests) STATUS_MUST_CHECK;
+/* After a rewrite of the host, does that, and rewrites those of its guests that must move. */
 struct status *colocation_follow(struct ddl *d, uint32_t host_id,
                                  const struct table_set *guests) STATUS_MUST_CHECK;
 /* Makes the guests of a host that is being dropped leave, apart from the tables that go too. */

@@ -296,7 +296,7 @@ static struct status *move_keys(struct ddl *d, const Sherd__V1__TableDesc *t,
     ddl_compare(d, key);
     ddl_put(d, key, fresh);
     if (fresh->colocate_with != 0 && fresh->colocate_with != t->colocate_with) {
-        TRY(ddl_touch(d, table_now(d, fresh->colocate_with)));
+        TRY(colocation_touch_host(d, fresh->colocate_with));
     }
     if (table_row_head(fresh) != table_row_head(t) &&
         (fresh->hash_buckets > 0 || fresh->sharding != t->sharding)) {
@@ -450,6 +450,7 @@ struct status *rewrite_table(struct ddl *d, const Sherd__V1__TableDesc *t,
                              Sherd__V1__TableDesc *fresh, const struct new_value *values, int n)
 {
     struct table_set guests = colocation_guests(d, t, true);
+    colocation_lock_followers(d, t, fresh, &guests);
     TRY(rewrite_alone(d, t, fresh, values, n));
     return colocation_follow(d, t->id, &guests);
 }
@@ -504,6 +505,7 @@ struct status *rekey_online(struct ddl *d, const Sherd__V1__TableDesc *t, Sherd_
     Sherd__V1__TableDesc *fresh;
     TRY(copy_table(d, t, &fresh));
     rekey_descriptor(d, fresh, pk);
+    colocation_refit(d, t, fresh);
     /* Every index entry gets the new key, and the job that writes them has no quota. */
     TRY(txn_may_grow(d->f, d->x->txn, t->id, 0, 0));
     struct rekeying unreported = row_trail_begin_rekeying(d->x->deferred, t->id);
@@ -516,7 +518,7 @@ struct status *rekey(struct ddl *d, const Sherd__V1__TableDesc *t, Sherd__V1__In
     Sherd__V1__TableDesc *fresh;
     bool is_beside = false, is_in_place;
     TRY(logging_check_new_keys(d, t));
-    TRY(move_is_possible(d, t) && !colocation_concerns(d, t)
+    TRY(move_is_possible(d, t) && !colocation_ties_key(d, t)
             ? rekey_is_worth_moving(d, t, &is_beside)
             : NULL);
     TRY(adopt_key(d, &t, pk, is_beside, &is_in_place));

@@ -188,7 +188,17 @@ struct status *sharding_options(struct ddl *d, Sherd__V1__TableDesc *t, size_t n
     }
     if (w.colocate != NULL) {
         const Sherd__V1__TableDesc *near = NULL;
-        TRY(near_table(d, &w, &near));
+        struct status *st = near_table(d, &w, &near);
+        if (w.has_sharding && w.shards != 0 && status_is(st, STATUS_NOT_FOUND)) {
+            /* That is how pg_dump writes the options, and its dump may lack the other table. */
+            env_notice(&d->x->env,
+                       status_sql(INVALID, "01000", "table \"%s\" is not co-located: %s", t->name,
+                                  st->message),
+                       "WARNING");
+            status_free(st);
+            return take_sharding(t, &w);
+        }
+        TRY(st);
         t->colocate_later_id = near->id;
         w.sharding = near->sharding;
         w.shards = near->hash_buckets;
@@ -202,6 +212,33 @@ static struct status *cannot_join(const Sherd__V1__TableDesc *t, const Sherd__V1
 {
     return status_sql(INVALID, "42P16", "table \"%s\" cannot be co-located with table \"%s\"",
                       t->name, near->name);
+}
+
+/* Keys match by their types alone, so a table whose key begins with its own id could join without any gain. */
+static void warn_of_other_column(struct ddl *d, const Sherd__V1__TableDesc *t,
+                                 const Sherd__V1__TableDesc *near)
+{
+    uint32_t first = t->indexes[0]->columns[0]->ordinal;
+    const Sherd__V1__ConstraintDesc *other = NULL;
+    for (size_t i = 0; i < t->n_constraints; i++) {
+        const Sherd__V1__ConstraintDesc *c = t->constraints[i];
+        for (size_t k = 0; c->ref_table_id == near->id && k < c->n_ordinals; k++) {
+            if (c->ordinals[k] == first) {
+                return;
+            }
+            other = c;
+        }
+    }
+    if (other != NULL) {
+        struct status *warning = status_sql(
+            INVALID, "01000",
+            "the rows of table \"%s\" are placed by column \"%s\", not by foreign key \"%s\"",
+            t->name, t->columns[first]->name, other->name);
+        env_notice(
+            &d->x->env,
+            status_hint(warning, "Put the columns of that foreign key first in the primary key."),
+            "WARNING");
+    }
 }
 
 static struct status *join(struct ddl *d, Sherd__V1__TableDesc *t, const struct wanted *w)
@@ -234,6 +271,7 @@ static struct status *join(struct ddl *d, Sherd__V1__TableDesc *t, const struct 
                            "Its rows are kept in the regions %s. Give table \"%s\" the same rule.",
                            was.regions, near->name);
     }
+    warn_of_other_column(d, t, near);
     return NULL;
 }
 
@@ -266,7 +304,8 @@ static bool is_reference(const Sherd__V1__TableDesc *t)
 
 bool sharding_moves_rows(const Sherd__V1__TableDesc *old, const Sherd__V1__TableDesc *t)
 {
-    return old->hash_buckets != t->hash_buckets || old->colocate_with != t->colocate_with;
+    return old->sharding != t->sharding || old->hash_buckets != t->hash_buckets ||
+           old->colocate_with != t->colocate_with;
 }
 
 /* Earlier releases only give shared buckets another number, and only by a job. */
@@ -317,7 +356,6 @@ struct status *sharding_alter(struct ddl *d, const Sherd__V1__TableDesc *old,
     if (sharding_moves_rows(old, t)) {
         return move_is_possible(d, old) ? move_table(d, old, t) : rewrite_table(d, old, t, NULL, 0);
     }
-    TRY(is_reference(t) && !is_reference(old) ? sharding_request_anew(d, t) : NULL);
     return commit_table(d, t);
 }
 
@@ -326,7 +364,7 @@ struct status *sharding_add_key(struct ddl *d, const Sherd__V1__TableDesc *t,
 {
     /* With this lock, the later of two transactions that add the two keys sees the earlier one. */
     if (catalog_table_by_id(d->catalog, t->colocate_later_id) != NULL) {
-        ddl_compare(d, key_id4(d, "table/", t->colocate_later_id));
+        colocation_hold_host(d, t->colocate_later_id);
     }
     return rekey(d, t, pk);
 }

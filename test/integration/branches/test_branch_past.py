@@ -248,13 +248,23 @@ def short_history(stack):
     parent = server.connect("a")
     query(parent, "CREATE TABLE brief (id int PRIMARY KEY, v int) WITH (gc_ttl = 5, sharding = 'hash', shards = 4);"
                   "INSERT INTO brief SELECT g, 1 FROM generate_series(1, 100) g")
+    # The index of a co-located table shares a shard with a table of short history, and keeps its own.
+    query(parent, """CREATE TABLE host (id int PRIMARY KEY) WITH (sharding = 'hash'); CREATE TABLE wall () WITH (sharding = 'reference');
+                     CREATE TABLE guest (id int PRIMARY KEY, v int UNIQUE) WITH (colocate_with = 'host');
+                     CREATE TABLE beside (id int PRIMARY KEY) WITH (gc_ttl = 5); CREATE TABLE far () WITH (sharding = 'reference');
+                     INSERT INTO guest VALUES (1, 1)""")
     before = moment(conn)
     query(conn, f"CREATE DATABASE b TEMPLATE a {SHARING}")
 
     def is_collected():
-        query(parent, "UPDATE brief SET v = v + 1")
+        query(parent, "UPDATE brief SET v = v + 1; UPDATE guest SET v = v + 1")
         return "72000" in refusal(parent, f"BEGIN; SET LOCAL sherd.as_of = '{before}'; SELECT sum(v) FROM brief; COMMIT")
     await_that(is_collected, "collection passes the moment", PATIENCE)
+    query(parent, "ROLLBACK")
+    query(parent, "VACUUM beside")
+    query(parent, f"BEGIN; SET LOCAL sherd.as_of = '{before}'; SET LOCAL enable_seqscan = off")
+    expect(query(parent, "SELECT id FROM guest WHERE v = 1") == [(1,)], "the index has lost its history")
+    query(parent, "COMMIT")
     expect_text(refusal(conn, f"CREATE DATABASE c TEMPLATE a AS_OF '{before}'"), "72000", 'table "brief"')
     expect(run_in(server, "b", "SELECT sum(v) FROM brief") == [(100,)], "the branch has changed")
 

@@ -96,11 +96,49 @@ def reference_tables(s):
     conn = fresh(s)
     placements = "SELECT DISTINCT placement FROM sherd_shards JOIN sherd_table_shards USING (shard_id) WHERE tablename = 'rates'"
     query(conn, "CREATE TABLE rates AS SELECT generate_series(1, 200) id; ALTER TABLE rates ADD PRIMARY KEY (id)")
-    query(conn, "ALTER TABLE rates SET (sharding = 'reference')")
+    with HeldUp(s, "rates", "SET (sharding = 'reference')"):
+        query(conn, "UPDATE rates SET id = 0 WHERE id = 1")
     await_that(lambda: query(conn, placements) == [("reference",)], "it has a reference shard")
     query(conn, "ALTER TABLE rates RESET (sharding)")
     await_that(lambda: ("reference",) not in query(conn, placements), "its shard is an ordinary one")
     same([(200,)], query(conn, "SELECT count(*) FROM rates"))
+
+
+def replacing_a_key(s):
+    conn, reader = fresh(s), s.connect()
+    query(reader, "BEGIN; TABLE tenants")  # Nothing here waits for the host's users.
+    for key, wanted in ("tenant, number", INSIDE), ("note, tenant, id", INSIDE[:2]):
+        with HeldUp(s, "invoices", f"DROP CONSTRAINT invoices_pkey, ADD PRIMARY KEY ({key})"):
+            query(conn, "UPDATE invoices SET note = 'm' WHERE tenant = 1")
+        same(wanted, options(conn, "invoices"))
+        is_whole(conn)
+    query(conn, "CREATE TABLE fees (id int PRIMARY KEY, tenant int REFERENCES tenants)")
+    expect_text(notices(conn, "ALTER TABLE fees SET (colocate_with = 'tenants')"), 'placed by column "id"')
+    query(conn, "BEGIN; ALTER TABLE fees DROP CONSTRAINT fees_pkey; ALTER TABLE fees ADD PRIMARY KEY (tenant, id); COMMIT")
+    same(INSIDE, options(conn, "fees"))
+    query(reader, "COMMIT")
+
+
+def options_that_change_during_a_move(s):
+    conn = fresh(s)
+    query(conn, "SET sherd.check_placement = off")
+    query(conn, "ALTER TABLE tenants SET (replicas = 3); CREATE TABLE waits (id int) WITH (colocate_with = 'tenants')")
+    with HeldUp(s, "invoices", "RESET (colocate_with)"):
+        query(conn, "ALTER TABLE tenants SET (replicas = 5)")
+    same(["replicas=5"], [x for x in options(conn, "invoices") if x.startswith("replicas")])
+    query(conn, "ALTER TABLE invoices RESET (replicas); ALTER TABLE invoices SET (colocate_with = 'tenants')")
+    with HeldUp(s, "tenants", "SET (sharding = 'range')"):
+        query(conn, "ALTER TABLE invoices SET (past_reads = off)")
+    same(sorted([*INSIDE[:2], "past_reads=off", "replicas=5"]), sorted(options(conn, "invoices")))
+    same(sorted([*INSIDE[:2], "replicas=5"]), sorted(options(conn, "waits")))
+    is_whole(conn)
+
+
+def temporary_host(s):
+    conn = fresh(s)
+    query(conn, "CREATE TEMPORARY TABLE brief (id int PRIMARY KEY) WITH (sharding = 'hash', shards = 3)")
+    expect_text(notices(conn, "CREATE TABLE stays (id int PRIMARY KEY) WITH (colocate_with = 'brief')"), "is temporary")
+    same(INSIDE[:2], options(conn, "stays"))
 
 
 def rewrites(s):
@@ -165,13 +203,16 @@ def dumps(s):
     query(conn, "ALTER TABLE tenants SET (shards = 2)")
     same(["sharding=hash", "shards=2", "colocate_with=tenants"], options(conn, "keyless"))
     tool("pg_restore", "--clean", "--single-transaction", data=older)
+    query(conn, "DROP TABLE keyless, invoices, tenants")
+    tool("pg_restore", "--single-transaction", data=older)
+    same(INSIDE[:2], options(conn, "keyless"))
 
 
 if __name__ == "__main__":
     with Server() as server:
         server.start()
         code = run_cases([(f.__name__, lambda f=f: f(server))
-                          for f in (indexes_lie_with_their_rows, joining_and_leaving, reference_tables, rewrites, truncation,
-                                    dropping_the_host, dumps)
+                          for f in (indexes_lie_with_their_rows, joining_and_leaving, reference_tables, replacing_a_key,
+                                    options_that_change_during_a_move, temporary_host, rewrites, truncation, dropping_the_host, dumps)
                           if f.__name__ in sys.argv or len(sys.argv) == 1])
     sys.exit(code)
