@@ -13,6 +13,7 @@ enum {
     REST_MS = 200,
     REST_FACTOR = 20, /* After a look in vain, it rests so many times as long as that took. */
     RETRY_MS = 1000,
+    LOOK_MS = 1000,   /* It counts a few lists, which takes no longer than this. */
     PATIENCE_MS = 10000,
     /* The lock of the swap is given up before the search for deadlocks could choose a user. */
     SWAP_PATIENCE_MS = 40,
@@ -146,7 +147,11 @@ static struct status *run(struct fiber *f, struct active_job *job)
         job->again_ms = st == NULL ? 1 : RETRY_MS;
         return st;
     }
-    uint64_t rest_ns = ms_to_ns(REST_MS) + REST_FACTOR * (loop_clock_ns(r->loop) - began_ns);
+    uint64_t took_ns = loop_clock_ns(r->loop) - began_ns;
+    if (!has_worked && took_ns > ms_to_ns(LOOK_MS)) { /* The rest of it was a wait for a shard. */
+        took_ns = ms_to_ns(LOOK_MS);
+    }
+    uint64_t rest_ns = ms_to_ns(REST_MS) + (REST_FACTOR * took_ns);
     if (st != NULL && !r->is_closing) {
         LOGW("ddl", "could not train a vector index of table %u: %s", table_id, st->message);
         /* With damaged rows it has spent its time waiting for their repair. */
