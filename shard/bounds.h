@@ -22,6 +22,7 @@ enum {
     SHARD_SHARE_EACH = 32,         /* operations of a write request: is it others' turn? */
     SHARD_SCAN_PAGE = 65536,       /* candidates of one request, and likewise its dead keys */
     SHARD_SHORT_PAGE_TURNS = 3,    /* or those of so many turns, where turn_rows is set */
+    SHARD_SHORT_LOOKUP = 128,      /* candidates of a lookup that tries H (R8), and may be in vain */
     SHARD_SHARE_BYTES = 64 * 1024, /* the same for each with a row as long as this */
     SHARD_FREE_TURN = 4096,        /* writes of a workspace that are freed in one turn */
     SHARD_RELEASE_TURN = 2048,     /* the same for its locks */

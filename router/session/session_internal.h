@@ -374,6 +374,7 @@ struct session_values { /* settings that each statement looks at, as they are me
     bool force_generic_plan, force_custom_plan; /* plan_cache_mode */
     bool avoids_kept_blocks, avoids_overload_control;
     bool avoids_leases, avoids_lock_trust, avoids_riding, avoids_deferring, avoids_parallel;
+    bool avoids_row_checks;
     struct plan_controls controls;
     enum forward_mode forwarding;
     enum sequence_order sequence_order;

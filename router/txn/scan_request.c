@@ -100,6 +100,8 @@ void scan_fill_read(struct scan *sc, struct scan_part *p, struct buf *bytes,
     q->tenant = share.key;
     q->cpu_weight = share.weight;
     scan_fill_fragment(sc, p, bytes, q);
+    q->may_check_rows =
+        sc->is_latest && sc->fr.is_lookup && sc->t->options.checks_rows && p->sent == p->nspans;
 }
 
 void scan_part_advance(const struct scan *sc, struct scan_part *p, const Sherd__V1__ReadReply *page)

@@ -40,6 +40,8 @@ static struct status *settle_rows(struct fiber *f, struct reading *rd, struct sl
         for (int i = 0; i < rd->chunk.count; i++) {
             if (is_row_here(rd, i)) {
                 struct key_span point = {.start = rd->chunk.pks[i], .is_point = true};
+                rd->has_met_lock |=
+                    rd->checks_rows && lock_has_foreign_write(&p->locks, &point, NULL);
                 part_raise(p, &point, rd->ts);
                 TRY(part_wait_pending(f, p, &point, rd->ts, rd->work, PENDING_READ));
                 out_keys[*out_n] = point.start;

@@ -1,7 +1,7 @@
 /*
  * A Read request, in the order that R1 prescribes:
  *
- *   timestamp (given, or LATEST by R2) -> leadership (L2) -> raise the cache over the spans -> wait
+ *   timestamp (given, or LATEST: R2, R8) -> leadership (L2) -> raise the cache over the spans -> wait
  *   for pending locks -> leadership again if that parked -> gather chunks, run the fragment over
  *   them
  *
@@ -73,53 +73,6 @@ static struct status *check_spans(const struct part *p, const struct fragment *f
             return status_new(MOVED, "keys of another shard");
         }
     }
-    return NULL;
-}
-
-static bool has_foreign_writes(const struct reading *rd)
-{
-    const struct lock_table *t = &rd->p->locks;
-    if (piece_has_foreign(rd->p, rd->fr, rd->work)) {
-        return true;
-    }
-    if (t->write_count == 0) {
-        return false;
-    }
-    size_t own = rd->work != NULL ? rd->work->writes.count : 0;
-    if (rd->fr->is_lookup) { /* the rows may be anywhere in the shard */
-        return t->write_count > own;
-    }
-    const struct lock_owner *self = rd->work != NULL ? &rd->work->owner : NULL;
-    for (int i = 0; i < rd->fr->nspans; i++) {
-        if (lock_has_foreign_write(t, &rd->fr->spans[i], self)) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* H says nothing about the rows of a lookup that lie in another shard, and a later page may be the
- * first to meet one. */
-static bool holds_all_rows(const struct reading *rd)
-{
-    uint8_t first[8] = {0}, beyond[4];
-    set_u32(first, rd->fr->table_id);
-    set_u32(beyond, rd->fr->table_id + 1);
-    return !rd->fr->is_lookup ||
-           state_holds_range(rd->p->state, slice_make(first, 8), slice_make(beyond, 4));
-}
-
-/* R2, R3: H is good only while no other transaction has a write lock in the span, prepared ones
- * included. */
-static struct status *choose_ts(struct fiber *f, struct reading *rd, bool may_use_high)
-{
-    rd->is_latest = may_use_high && holds_all_rows(rd) && !has_foreign_writes(rd);
-    if (rd->is_latest) {
-        rd->ts = rd->p->high;
-        return NULL;
-    }
-    TRY(rd->p->env->timestamp(f, rd->p->env->ctx, &rd->ts));
-    part_raise_high(rd->p, rd->ts); /* what is read now is not read at less later */
     return NULL;
 }
 
@@ -823,6 +776,13 @@ static struct status *reserve_reply(struct fiber *f, struct reading *rd, const s
     return size >= LONG_BYTES ? reading_check(f, rd) : NULL;
 }
 
+/* Whether the error may depend on the contents of rows (R4). */
+static bool tells_of_rows(const struct status *st)
+{
+    return st->code == STATUS_INVALID || st->code == STATUS_CONSTRAINT ||
+           st->code == STATUS_LIMIT || st->code == STATUS_UNSUPPORTED;
+}
+
 static struct status *run_page(struct fiber *f, struct reading *rd, struct batch **out)
 {
     struct fragment *fr = rd->fr;
@@ -844,6 +804,9 @@ static struct status *run_page(struct fiber *f, struct reading *rd, struct batch
         fr->ncolumns == 0) {
         rd->page_end *= 8; /* counting holds no memory */
     }
+    if (rd->checks_rows && rd->page_end > SHARD_SHORT_LOOKUP) {
+        rd->page_end = SHARD_SHORT_LOOKUP;
+    }
     struct key_span *begun = NULL;
     bool *has_begun = NULL;
     if (rd->is_recording) {
@@ -858,8 +821,7 @@ static struct status *run_page(struct fiber *f, struct reading *rd, struct batch
     TRY(settle(f, rd));
     struct status *st = run_pipeline(f, rd, out);
     st = st != NULL ? st : reserve_reply(f, rd, *out);
-    bool has_told = st == NULL || st->code == STATUS_INVALID || st->code == STATUS_CONSTRAINT ||
-                    st->code == STATUS_LIMIT || st->code == STATUS_UNSUPPORTED; /* of rows (R4) */
+    bool has_told = st == NULL || tells_of_rows(st);
     if (has_told && rd->newest == 0 && rd->is_recording) {
         record_page(rd, begun, has_begun);
     }
@@ -881,6 +843,36 @@ static void undo_change(struct reading *rd)
     }
 }
 
+/* Whether another page follows the one with these rows. */
+static bool has_more(const struct reading *rd, const struct batch *b)
+{
+    bool is_limited = rd->fr->limit >= 0 && rd->fr->nsort == 0 && rd->fr->naggs == 0 &&
+                      rd->fr->ngroups == 0 && b->nrows >= rd->fr->limit && rd->missed_count == 0;
+    return !scan_is_done(&rd->scan) && !is_limited;
+}
+
+/* R8: runs a lookup at H, and tells whether its result is valid. */
+static struct status *try_high(struct fiber *f, struct reading *rd, struct batch **out,
+                               bool *out_is_valid)
+{
+    rd->ts = rd->p->high;
+    rd->checks_rows = true;
+    struct status *st = run_page(f, rd, out);
+    rd->checks_rows = false;
+    *out_is_valid = false;
+    if (st != NULL && tells_of_rows(st)) { /* These rows may be stale. */
+        status_free(st);
+        return NULL;
+    }
+    TRY(st);
+    /* While the page was parked, a row's writer may have committed or become large. */
+    bool may_have_lost_lock = rd->p->high != rd->ts || piece_has_foreign(rd->p, rd->fr, NULL);
+    *out_is_valid = (!rd->has_met_lock || bug_on(BUG_LOOKUP_IGNORES_ROW_LOCK)) &&
+                    (!has_more(rd, *out) || bug_on(BUG_LOOKUP_SECOND_PAGE)) &&
+                    rd->missed_count == 0 && !may_have_lost_lock;
+    return NULL;
+}
+
 /* ts was 0: the snapshot may move while nothing has been answered. */
 static struct status *run_latest(struct fiber *f, struct reading *rd, struct batch **out)
 {
@@ -888,8 +880,15 @@ static struct status *run_latest(struct fiber *f, struct reading *rd, struct bat
     if (rd->fr->change != NULL) {
         TRY(lock_ahead(f, rd));
     }
+    if (reading_may_try_high(rd)) {
+        bool is_valid = false;
+        TRY(try_high(f, rd, out, &is_valid));
+        if (is_valid) {
+            return NULL;
+        }
+    }
     for (int tries = 0; tries < SHARD_COMMIT_TRIES; tries++) {
-        TRY(choose_ts(f, rd, may_use_high));
+        TRY(reading_choose_ts(f, rd, may_use_high));
         size_t spans = rd->work != NULL ? rd->work->span_count : 0;
         TRY(run_page(f, rd, out));
         if (rd->newest == 0 && (rd->missed_count == 0 || !rd->is_latest)) {
@@ -966,9 +965,7 @@ static void fill_reply(struct reading *rd, const struct batch *b)
     r->term = rd->p->term;
     r->rows_scanned = rd->scan.seen;
     r->keys_cached = rd->scan.cached;
-    bool is_limited = rd->fr->limit >= 0 && rd->fr->nsort == 0 && rd->fr->naggs == 0 &&
-                      rd->fr->ngroups == 0 && b->nrows >= rd->fr->limit && rd->missed_count == 0;
-    r->more = !scan_is_done(&rd->scan) && !is_limited;
+    r->more = has_more(rd, b);
     if (r->more) {
         struct slice pos;
         if (rd->scan.has_pos) {

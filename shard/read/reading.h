@@ -17,6 +17,8 @@ struct reading {
     bool is_recording; /* R4 */
     bool is_claim;     /* R6 */
     bool is_latest;    /* read at H: nothing may be missed (R2) */
+    bool checks_rows;  /* a lookup that tries H (R8) */
+    bool has_met_lock; /* and has met a row that another transaction has written */
     bool uses_cache;
     uint64_t ts;
     uint64_t epoch; /* of the range that the spans were checked against */
@@ -74,6 +76,14 @@ struct status *reading_gather(struct fiber *f, struct reading *rd, int want,
                               bool *out_has_chunk) STATUS_MUST_CHECK;
 /* Gives way between two chunks, and checks that the request may go on. */
 struct status *reading_end_chunk(struct fiber *f, struct reading *rd) STATUS_MUST_CHECK;
+
+/* ---- latest.c ---- */
+
+/* Sets rd->ts and rd->is_latest. */
+struct status *reading_choose_ts(struct fiber *f, struct reading *rd,
+                                 bool may_use_high) STATUS_MUST_CHECK;
+/* Whether this is a lookup that R2 would send to the oracle, and that R8 lets try H first. */
+bool reading_may_try_high(const struct reading *rd);
 
 /* ---- evaluate.c: rd->p may be NULL ---- */
 

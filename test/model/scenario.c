@@ -48,6 +48,22 @@ const struct scenario scenarios[] = {
       {SER, false, 2, 200, "Ux"},
       {SER, false, 3, 300, "Rx Ry"},
       {SER, true, 2, 600, "Rx"}}},
+    {"lookup",
+     "a LATEST lookup beside a late commit that locks its row but not its entry (R8)",
+     "dbkKpts",
+     STRICT,
+     {{SER, false, 3, 0, "Ux Uy"},
+      {SER, false, 2, 20000, "Rm . Rx"},
+      {SER, true, 2, 40000, "Im"},
+      {SER, true, 2, 60000, "X"}}},
+    {"lookup-pages",
+     "a LATEST lookup whose second page has the locked row (R8)",
+     "dbkKpts",
+     STRICT,
+     {{SER, false, 3, 0, "Uz Uy"},
+      {SER, false, 2, 20000, "Rm . Rz"},
+      {SER, true, 2, 40000, "Im"},
+      {SER, true, 2, 60000, "P"}}},
     {"savepoint",
      "a savepoint undone, then a commit over both shards (W6, W1)",
      "dbkKpt",
@@ -79,7 +95,9 @@ const struct scenario scenarios[] = {
      "READ COMMITTED: FOR KEY SHARE passes the lock of a prepared update that aborts (P8)",
      "dbkKpt",
      HISTORY_COMMITTED,
-     {{SER, false, 1, 0, "Rm . Ax Ay"}, {SER, false, 2, 9000, "Im"}, {RC, false, 3, 1000000, "Kx"}}},
+     {{SER, false, 1, 0, "Rm . Ax Ay"},
+      {SER, false, 2, 9000, "Im"},
+      {RC, false, 3, 1000000, "Kx"}}},
     {"committed",
      "READ COMMITTED: no lost update, no dirty read",
      "dbkKpt",
@@ -144,6 +162,14 @@ static struct slice key_bytes(struct arena *a, int key)
     return rows_key(a, names[key] == 'y' || names[key] == 'm' ? 1 : 0, slice_make(names + key, 1));
 }
 
+/* The last index entry leads to z, and the others, which fill a page of R8, to x. */
+enum { ENTRIES = 200 };
+
+static struct slice entry_bytes(struct arena *a, int number)
+{
+    return rows_key(a, 0, slice_str(arena_printf(a, "entry %03d", number)));
+}
+
 struct slice scenario_cut(struct arena *a, int shard)
 {
     return rows_key(a, (uint8_t)shard, slice_str(""));
@@ -188,6 +214,17 @@ static struct status *read_gaps(struct fiber *f, struct arena *a, struct txn *t,
     return read_noted(f, a, t, &m, keys, LOCK_NONE, h);
 }
 
+/* Reads x through the first entry, or x and z through all. */
+static struct status *look_up(struct fiber *f, struct arena *a, struct txn *t, bool is_long,
+                              struct history_txn *h)
+{
+    struct key_span span = {entry_bytes(a, 0), entry_bytes(a, is_long ? ENTRIES : 1), false};
+    int keys[2] = {key_of('x'), key_of('z')};
+    struct read_many m = {.count = is_long ? 2 : 1, .spans = &span, .nspans = 1, .is_lookup = true};
+    txn_hint_single_scan(t);
+    return read_noted(f, a, t, &m, keys, LOCK_NONE, h);
+}
+
 static uint32_t next_element;
 
 static struct status *append(struct fiber *f, struct arena *a, struct txn *t, int key,
@@ -207,7 +244,7 @@ static struct status *step(struct fiber *f, struct arena *a, struct txn *t, char
                            bool is_implicit, struct history_txn *h)
 {
     struct slice value;
-    int key = what == 'G' ? 0 : key_of(name);
+    int key = name == '\0' ? 0 : key_of(name);
     switch (what) {
     case 'R':
         txn_hint_single_scan(t);
@@ -228,6 +265,9 @@ static struct status *step(struct fiber *f, struct arena *a, struct txn *t, char
         return append(f, a, t, key, (struct slice){0}, is_implicit, h);
     case 'G':
         return read_gaps(f, a, t, h);
+    case 'X':
+    case 'P':
+        return look_up(f, a, t, what == 'P', h);
     default:
         ASSERT_MSG(false, "a program has a step that is none");
         return NULL;
@@ -308,8 +348,9 @@ static enum told outcome_of(struct status *st)
 void program_run(struct fiber *f, struct cluster_node *n, const struct program *p,
                  struct history *history)
 {
-    struct txn_options o = {.isolation = p->isolation, .implicit = p->implicit};
-    o.read_only = p->implicit && p->steps[0] == 'R';
+    struct txn_options o = {
+        .isolation = p->isolation, .implicit = p->implicit, .checks_rows = true};
+    o.read_only = p->implicit && strchr("RXP", p->steps[0]) != NULL;
     struct sim *sim = n->cluster->sim;
     struct history_txn *h = history_begin(history, sim_now_ns(sim), p->implicit ? 'i' : 't');
     struct txn *t = txn_begin(n->router, &o);
@@ -339,13 +380,26 @@ void program_run(struct fiber *f, struct cluster_node *n, const struct program *
             st = txn_rollback_to(f, t, savepoint);
             history_forget(h, ops_at_savepoint);
         } else {
-            st = statement(f, a, t, s[0], s[0] == 'G' ? '\0' : s[1], p->implicit, h);
-            s += s[0] == 'G' ? 0 : 1;
+            bool has_key = strchr("GXP", s[0]) == NULL;
+            st = statement(f, a, t, s[0], has_key ? s[1] : '\0', p->implicit, h);
+            s += has_key;
         }
     }
     st = commit_or_undo(f, t, st);
     history_end(h, outcome_of(st), sim_now_ns(sim));
     arena_destroy(a);
+}
+
+static struct status *write_entries(struct fiber *f, struct arena *a, struct txn *t)
+{
+    struct txn_write *entries = ARENA_ARRAY(a, struct txn_write, ENTRIES);
+    for (int i = 0; i < ENTRIES; i++) {
+        entries[i] = (struct txn_write){.kind = SHERD__V1__OP_KIND__OP_PUT,
+                                        .key = entry_bytes(a, i),
+                                        .value = key_bytes(a, key_of(i < ENTRIES - 1 ? 'x' : 'z'))};
+    }
+    return txn_write(f, t, a, entries, ENTRIES, ROWS_TABLE, 0, false,
+                     &(struct txn_write_result){0});
 }
 
 struct status *scenario_prepare(struct fiber *f, struct cluster_node *n, struct history *history)
@@ -358,6 +412,7 @@ struct status *scenario_prepare(struct fiber *f, struct cluster_node *n, struct 
     for (const char *k = "xyz"; *k != '\0' && st == NULL; k++) {
         st = append(f, a, t, key_of(*k), (struct slice){0}, false, h);
     }
+    st = st != NULL ? st : write_entries(f, a, t);
     st = commit_or_undo(f, t, st);
     arena_destroy(a);
     history_end(h, st == NULL ? TOLD_COMMITTED : TOLD_ABORTED, sim_now_ns(n->cluster->sim));

@@ -10,6 +10,7 @@
  *   Sk   read k FOR SHARE                    Ik  insert k, which must be absent
  *   Kk   read z, and a while later in the same statement k FOR KEY SHARE
  *   G    read the gaps: all that is in the ranges of n and of m
+ *   X    read x through an index             P   read x and z through it, z beyond a short page
  *   (    savepoint                           )   roll back to it: what follows counts alone
  *   v    open a read view, and read x and y  o   read them in it again: they must be the same
  *   {    an inner statement begins           }   it ends
@@ -52,7 +53,7 @@ struct slice scenario_cut(struct arena *a, int shard);
  * node's router. */
 void program_run(struct fiber *f, struct cluster_node *n, const struct program *p,
                  struct history *h);
-/* x, y and z get their first element. */
+/* x, y and z get their first element, and x and z their index entries. */
 struct status *scenario_prepare(struct fiber *f, struct cluster_node *n,
                                 struct history *h) STATUS_MUST_CHECK;
 /* Reads all keys in one transaction, whose requests carry that version of the table's schema (the

@@ -100,6 +100,7 @@ static const char billing_head[] =
     "# the tables are co-located, and the currencies are a reference table. The clients,\n"
     "# the oracle and the leaders have a node each. Read leases and forwarded queries are\n"
     "# off. The mix is the mean of five shows, three lists, one issue and one payment.\n"
+    "# Calls for sequences and heartbeats do not count, because they depend on timing.\n"
     "#\n"
     "#   timestamps  those of the calls that go to the oracle\n"
     "\n"
@@ -305,7 +306,8 @@ static void count(const char *disabled, uint64_t period_ms, int64_t out[COLUMNS]
         scale_run(n, transact, n);
         scale_advance(ms_to_ns(period_ms) - (app.took_ns % ms_to_ns(period_ms)));
         for (size_t m = 0; m < RPC_METHOD_MAX; m++) {
-            counts[CALLS][i] += (int64_t)scale.calls[m];
+            bool is_timed = m == RPC_META_SEQUENCE || m == RPC_META_HEARTBEAT;
+            counts[CALLS][i] += is_timed && app.schema != shop_schema ? 0 : (int64_t)scale.calls[m];
         }
         counts[TIMESTAMPS][i] = (int64_t)scale.calls[RPC_META_TIMESTAMP];
         counts[MESSAGES][i] = (int64_t)scale_counts.charged[PRICE_RPC] / 2;
@@ -368,11 +370,21 @@ static int print_shop(void *table)
     _Exit(0); /* The cluster is never taken down. */
 }
 
+static const enum column billing_columns[] = {CALLS, TIMESTAMPS, ENTRIES, TRIPS};
+enum { BILLING_COLUMNS = sizeof(billing_columns) / sizeof(*billing_columns) };
+
+static void print_billing_row(const char *label, const char *disabled, int64_t out[COLUMNS])
+{
+    count(disabled, BUSY_MS, out);
+    printf("%s: %-22s", app.schema == keyed_schema ? "keyed" : "plain", label);
+    for (int c = 0; c < BILLING_COLUMNS; c++) {
+        printf("%11" PRId64, out[billing_columns[c]]);
+    }
+    printf("\n");
+}
+
 static int print_billing(void *table)
 {
-    static const enum column shown[] = {CALLS, TIMESTAMPS, ENTRIES, TRIPS};
-    enum { SHOWN = sizeof(shown) / sizeof(*shown) };
-    const char *name = app.schema == keyed_schema ? "keyed" : "plain";
     (void)table;
     start_cluster();
     app.oracle = meta_leader_hint(scale.nodes[0].meta);
@@ -380,23 +392,24 @@ static int print_billing(void *table)
     scale_advance(5 * SCALE_SECOND); /* It gets its replicas of the newest shards. */
     scale_run(third, lead_all_here, third);
     scale_advance(30 * SCALE_SECOND);
-    int64_t tenths[SHOWN] = {0};
+    int64_t counts[COLUMNS], tenths[COLUMNS] = {0};
     for (size_t i = 0; i < sizeof(billing_mix) / sizeof(*billing_mix); i++) {
-        int64_t counts[COLUMNS];
         app.script = &billing_mix[i].script;
-        count("read_leases, forward_reads", BUSY_MS, counts);
-        printf("%s: %-22s", name, app.script->name);
-        for (int c = 0; c < SHOWN; c++) {
-            printf("%11" PRId64, counts[shown[c]]);
-            tenths[c] += billing_mix[i].tenths * counts[shown[c]];
+        print_billing_row(app.script->name, "read_leases, forward_reads", counts);
+        for (int c = 0; c < COLUMNS; c++) {
+            tenths[c] += billing_mix[i].tenths * counts[c];
         }
-        printf("\n");
     }
-    printf("%s: %-22s", name, "the mix");
-    for (int c = 0; c < SHOWN; c++) {
-        printf("%11.1f", (double)tenths[c] / 10);
+    printf("%s: %-22s", app.schema == keyed_schema ? "keyed" : "plain", "the mix");
+    for (int c = 0; c < BILLING_COLUMNS; c++) {
+        printf("%11.1f", (double)tenths[billing_columns[c]] / 10);
     }
     printf("\n");
+    if (app.schema == keyed_schema) {
+        app.script = &billing_mix[0].script;
+        print_billing_row("show, no short_lookups", "read_leases, forward_reads, short_lookups",
+                          counts);
+    }
     (void)fflush(stdout);
     _Exit(0);
 }

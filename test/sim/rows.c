@@ -67,6 +67,10 @@ struct status *read_keys(struct fiber *f, struct arena *a, struct txn *t, struct
     struct fragment fr = fragment_of(spans, r->spans == NULL ? r->count : r->nspans, lock);
     fr.schema_version = r->schema_version;
     fr.with_key = true;
+    if (r->is_lookup) {
+        fr.is_lookup = true;
+        fr.row_place = ROWS_IN_BUCKET;
+    }
     memset(r->values, 0, sizeof(r->values));
     struct op *op = txn_scan(a, t, &fr, false);
     struct status *st;

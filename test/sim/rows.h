@@ -21,6 +21,7 @@ struct read_many {
     struct slice keys[ROWS_READ_MAX];
     struct key_span *spans; /* scanned; NULL: the keys alone */
     int nspans;
+    bool is_lookup; /* The spans are of index entries, whose values are the keys. */
     uint64_t schema_version;
     struct slice values[ROWS_READ_MAX]; /* out; data NULL: no row */
 };

@@ -109,7 +109,10 @@ static void connect_to(struct client *c, uint64_t node_id)
     client_init(c, &world.cluster.nodes[node_id]);
     expect(c, "SET sherd.read_leases = off", "");
     if (!trial.is_on) {
-        expect(c, "SET sherd.disable = deferred_reads, forward_reads, sequence_prefetch", "");
+        expect(
+            c,
+            "SET sherd.disable = deferred_reads, forward_reads, sequence_prefetch, short_lookups",
+            "");
     }
     pass_ms(1);
 }

@@ -87,6 +87,8 @@
     X(SEGMENT_UNCOUNTED, "the tombstones of a segment do not count as keys read")                  \
     X(SEGMENT_FREED_IN_USE, "a segment is freed while a chunk refers to it")                       \
     X(TXN_OWN_SNAPSHOT, "a shard gives its own newest timestamp as a snapshot for all")            \
+    X(LOOKUP_IGNORES_ROW_LOCK, "a lookup at H passes a row that another transaction has written")  \
+    X(LOOKUP_SECOND_PAGE, "a lookup goes on at H although only its first page was checked")        \
     X(CLOSE_NO_FLOOR, "a closed timestamp does not bind the leader's own commits")                 \
     X(CLOSE_NO_WAIT, "a timestamp is closed over what is in flight or prepared")                   \
     X(TXN_MOVED_UNSEEN, "a row that has got another key is taken for deleted")                     \

@@ -38,7 +38,8 @@ struct session;
     X(USE_INDEXES, "use_indexes")                                                                  \
     X(DEFERRED_READS, "deferred_reads")                                                            \
     X(FORWARD_READS, "forward_reads")                                                              \
-    X(PARALLEL_SCANS, "parallel_scans")
+    X(PARALLEL_SCANS, "parallel_scans")                                                            \
+    X(SHORT_LOOKUPS, "short_lookups")
 
 #define SWITCH_ID(id, name) SWITCH_##id,
 enum switch_id { SWITCH_ROWS(SWITCH_ID) SWITCH_COUNT };

@@ -117,7 +117,7 @@ static bool read_snapshot(struct world *w, int t, const struct request *q)
     return waits || answer(w, t);
 }
 
-/* choose_ts(). A read at H must be as good as one at the oracle's time. */
+/* reading_choose_ts(). A read at H must be as good as one at the oracle's time. */
 static bool read_latest(struct world *w, int t, const struct request *q)
 {
     struct leader *l = leader_of(w, shard_of(w, q->key));

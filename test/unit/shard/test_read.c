@@ -332,6 +332,98 @@ static void an_index_lookup_fetches_rows_here_and_names_the_others(void **state)
     world_deinit(&w);
 }
 
+/* ---- R8: short lookups. The world's shard has only a part of table 7. ---- */
+
+static void short_lookup_init(struct query *q, struct world *w, const char *end)
+{
+    fill(w, 300);
+    buf_put(&w->state->start, "a", 1);
+    query_init(q, w, "i", end);
+    q->fr.index_id = 2;
+    q->fr.is_lookup = true;
+    q->req.ts = 0;
+    q->req.may_check_rows = true;
+}
+
+static bool asks_the_oracle(struct query *q)
+{
+    uint64_t before = q->w->clock;
+    assert_non_null(query_run(q));
+    return q->w->clock != before;
+}
+
+static void a_short_lookup_minds_only_the_locks_of_its_entries_and_rows(void **state)
+{
+    static const struct {
+        const char *write;
+        bool asks;
+    } cases[] = {{"p0100=x", false}, {"in0100=x", false}, {"p0298=x", true}, {"in0002a=x", true}};
+    (void)state;
+    for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
+        struct world w;
+        struct query q;
+        world_init(&w);
+        short_lookup_init(&q, &w, "in0004");
+        struct txn t = txn_new(&w, ++w.clock);
+        write_ok(&t, cases[i].write);
+        assert_int_equal(asks_the_oracle(&q), cases[i].asks);
+        q.req.may_check_rows = false;
+        assert_true(asks_the_oracle(&q));
+        buf_deinit(&q.bytes);
+        world_deinit(&w);
+    }
+}
+
+static void a_short_lookup_must_be_complete(void **state)
+{
+    struct world *w = *state;
+    struct query q;
+    short_lookup_init(&q, w, "j");
+    assert_true(asks_the_oracle(&q));
+    assert_false(q.reply.more); /* The page at the new timestamp has the usual size. */
+    q.fr.limit = 10;
+    assert_false(asks_the_oracle(&q));
+    q.req.max_rows = 5;
+    assert_true(asks_the_oracle(&q));
+    q.req.max_rows = 0;
+    buf_put(&w->state->end, "p0299", 5);
+    assert_true(asks_the_oracle(&q));
+    assert_int_equal(q.reply.n_missed, 1);
+    buf_deinit(&q.bytes);
+}
+
+static struct cond confirmed;
+
+static struct status *confirm_slowly(struct fiber *f, void *world)
+{
+    ((struct world *)world)->lease = true;
+    return cond_wait(f, &confirmed);
+}
+
+/* The row's lock is gone when the lookup comes to it. */
+static void a_short_lookup_notices_a_commit_while_it_is_parked(void **state)
+{
+    struct world *w = *state;
+    struct query q;
+    short_lookup_init(&q, w, "in0004");
+    struct txn t = txn_new(w, ++w->clock);
+    write_ok(&t, "-p0298");
+    cond_init(&confirmed);
+    w->env.confirm = confirm_slowly;
+    w->lease = false;
+    fragment_encode(&q.bytes, &q.fr);
+    q.req.fragment = (ProtobufCBinaryData){q.bytes.len, q.bytes.data};
+    world_start(w, query_fiber, &q);
+    uint64_t committed = 0;
+    assert_int_equal(commit_one(&t, &committed), A(COMMITTED));
+    assert_int_equal(q.reply.ts, 0);
+    cond_broadcast(&confirmed);
+    world_settle(w);
+    assert_null(q.st);
+    assert_true(q.reply.ts >= committed);
+    buf_deinit(&q.bytes);
+}
+
 /* The next page meets those entries again, so their rows would be given twice. */
 static void a_page_names_no_missed_row_beyond_its_end(void **state)
 {
@@ -439,6 +531,9 @@ int main(void)
         cmocka_unit_test(partial_aggregates_merge_over_pages),
         cmocka_unit_test(top_n_gives_the_first_by_another_order),
         cmocka_unit_test(an_index_lookup_fetches_rows_here_and_names_the_others),
+        cmocka_unit_test(a_short_lookup_minds_only_the_locks_of_its_entries_and_rows),
+        WORLD_TEST(a_short_lookup_must_be_complete),
+        WORLD_TEST(a_short_lookup_notices_a_commit_while_it_is_parked),
         cmocka_unit_test(a_page_names_no_missed_row_beyond_its_end),
         cmocka_unit_test(own_writes_lie_over_the_scan),
         cmocka_unit_test(keys_of_another_shard_are_refused),
