@@ -4,6 +4,8 @@
 
 #include "reserve.h"
 
+#define SPANS_A_PAGE 1024 /* of a scan that gives rows: as many points as a page has rows */
+
 struct scan_part {
     struct list link;
     uint64_t shard_id, epoch;

@@ -8,7 +8,6 @@
 #define FRAGMENT_BYTES_USUAL 512
 #define LARGE_PAGE_VALUES 49152 /* after the first, or where the request itself is large */
 #define LARGE_REQUEST_BYTES 4096
-#define SPANS_A_PAGE 1024 /* of a scan that gives rows: as many points as a page has rows */
 
 /* Whether one shard has all keys that begin with the prefix. */
 static bool is_undivided(const struct scan *sc, struct slice prefix)
@@ -100,8 +99,7 @@ void scan_fill_read(struct scan *sc, struct scan_part *p, struct buf *bytes,
     q->tenant = share.key;
     q->cpu_weight = share.weight;
     scan_fill_fragment(sc, p, bytes, q);
-    q->may_check_rows =
-        sc->is_latest && sc->fr.is_lookup && sc->t->options.checks_rows && p->sent == p->nspans;
+    q->may_check_rows = sc->is_latest && sc->fr.is_lookup && sc->t->options.checks_rows;
 }
 
 void scan_part_advance(const struct scan *sc, struct scan_part *p, const Sherd__V1__ReadReply *page)

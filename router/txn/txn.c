@@ -26,6 +26,7 @@
 #include "base/failpoint.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "base/order.h"
 #include "commit_calls.h"
 #include "crossings.h"
 #include "leased.h"
@@ -38,6 +39,7 @@
 #include "wide_commit.h"
 #include "xids.h"
 
+#define REVALIDATION_MS 1000 /* By then the shard that has refused gives up too (P6). */
 #define ATTEMPTS_MAX 20
 #define OUTCOME_PATIENCE_MS 20000
 #define FINALIZE_PATIENCE_MS 60000
@@ -662,7 +664,12 @@ static struct status *validate(struct fiber *f, struct txn *t, uint32_t attempt,
     bool is_first = t->state == TXN_ACTIVE;
     struct status *st = leased_validate(f, t);
     if (st == NULL) {
+        /* C5: whom it waits for may be waiting for the locks of its earlier attempt. */
+        uint64_t limit_ns =
+            is_first ? 0 : loop_clock_ns(t->router->loop) + ms_to_ns(REVALIDATION_MS);
+        uint64_t outer_ns = fiber_set_deadline(f, earlier_time(fiber_deadline(f), limit_ns));
         st = commit_broadcast(f, t, TO_READERS, RPC_SHARD_VALIDATE, attempt, commit, false, NULL);
+        fiber_set_deadline(f, outer_ns);
     }
     if (st == NULL && all_answer(t, TO_READERS, ANSWER(OK))) {
         return NULL;

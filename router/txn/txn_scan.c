@@ -991,13 +991,11 @@ static struct status *scan_start(struct fiber *f, struct scan *sc)
     if (sc->with_commit) {
         return NULL;
     }
-    sc->is_latest = is_single && t->options.implicit && t->single_scan &&
-                    sc->fr.lock == LOCK_NONE && !sc->fr.is_lookup && t->start == 0 &&
-                    t->part_count == 0 && !sc->is_pinned;
-    if (sc->fr.is_lookup && is_single && t->options.implicit && t->single_scan && t->start == 0 &&
-        t->part_count == 0 && sc->skip == 0 && scan_has_rows_at_hand(sc)) {
-        sc->is_latest = true;
-    }
+    /* R2: the leader looks for write locks only in the spans of the first request. */
+    sc->is_latest = is_single && t->options.implicit && t->single_scan && t->start == 0 &&
+                    t->part_count == 0 && sc->fr.nspans <= SPANS_A_PAGE &&
+                    (sc->fr.is_lookup ? sc->skip == 0 && scan_has_rows_at_hand(sc)
+                                      : sc->fr.lock == LOCK_NONE && !sc->is_pinned);
     sc->takes_snapshot = !sc->is_latest && sc->rows_left != 0 && may_leave_snapshot(sc);
     if (sc->takes_snapshot) {
         t->start_above = t->router->newest_ts;

@@ -157,7 +157,7 @@ static struct status *run(struct fiber *f, struct client *c, struct sql_result *
 static struct status *vsql(struct fiber *f, struct client *c, struct sql_result *out,
                            const char *fmt, va_list ap)
 {
-    char text[1024];
+    char text[8192];
     int n = vsnprintf(text, sizeof(text), fmt, ap);
     ASSERT(n > 0 && (size_t)n < sizeof(text));
     return run(f, c, out, slice_make(arena_strndup(c->arena, text, (size_t)n), (size_t)n));

@@ -586,6 +586,51 @@ static void snapshot_from_an_idle_shard(void)
     expect(&trial.one, "SELECT v FROM b WHERE id = 1", "1");
 }
 
+/* R2: the last key travels in a later request than the first. */
+static void write_lock_among_many_keys(void)
+{
+    struct metric *drawn = metric_counter("sherd_meta_timestamps_total", NULL, "");
+    SCOPED_BUF(text);
+    buf_printf(&text, "SELECT v FROM a WHERE id IN (1");
+    for (int id = 2; id <= 1100; id++) {
+        buf_printf(&text, ",%d", id);
+    }
+    buf_put(&text, ")", 2);
+    expect(&trial.two, "SET enable_seqscan = off", "");
+    expect(&trial.two, (const char *)text.data, "0");
+    expect(&trial.one, "BEGIN; INSERT INTO a VALUES (1100, 0) RETURNING v", "0");
+    int64_t before = metric_value(drawn);
+    expect(&trial.two, (const char *)text.data, "0");
+    check(metric_value(drawn) > before, "the read asks the oracle");
+}
+
+/* C5: the first transaction is prepared at a and refused at c. The second waits for it at a, and is prepared at b,
+ * which the first has read. */
+static void second_attempt_in_a_circle(void)
+{
+    struct client reader;
+    struct question first = {&trial.one, "COMMIT", NULL};
+    struct question second = {&trial.two, "COMMIT", NULL};
+    const char *begin = "BEGIN ISOLATION LEVEL SERIALIZABLE; SELECT clock_timestamp() IS NULL";
+    connect_to(&reader, NODES);
+    lead_on(NODES, trial.shards[2]);
+    expect(&trial.one, begin, "f");
+    expect(&trial.two, begin, "f");
+    expect(&trial.one, "UPDATE a SET v = 1 WHERE id = 1; UPDATE c SET v = 1 WHERE id = 1", "");
+    expect(&trial.one, "SELECT v FROM b WHERE id = 1", "0");
+    expect(&trial.two, "UPDATE a SET v = 2 WHERE id = 2; UPDATE b SET v = 2 WHERE id = 1", "");
+    expect(&trial.two, "SELECT v FROM a WHERE id = 1", "0");
+    sim_net_latency(world.cluster.net, HOME, NODES, 40 * ONE_WAY_US);
+    cluster_spawn(trial.one.node, send_question, &first);
+    pass_ms(80);
+    cluster_spawn(trial.two.node, send_question, &second);
+    expect(&reader, "BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT v FROM c WHERE id = 1", "0");
+    pass_ms(3000);
+    check(first.answer != NULL && second.answer != NULL, "both commits have ended");
+    check(strcmp(first.answer, "40001") == 0 && second.answer[0] == '\0',
+          "only the second has committed");
+}
+
 static void row_lock_lost_in_a_crash(void)
 {
     expect(&trial.one, "BEGIN ISOLATION LEVEL READ COMMITTED", "");
@@ -891,6 +936,8 @@ static const struct scenario scenarios[] = {
     CASE(abort_in_a_journal),
     CASE(late_commit_in_a_journal),
     CASE(rewrite_in_shared_buckets),
+    CASE(write_lock_among_many_keys),
+    CASE(second_attempt_in_a_circle),
     CASE(late_write_to_a_bucket),
     CASE(lookup_in_a_split_bucket),
     CASE(branch_of_a_branch),
