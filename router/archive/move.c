@@ -1,6 +1,7 @@
 /* The job of a move (move.h): rounds, the switch, and the way back. */
 #include "move.h"
 
+#include "catalog/fields.h"
 #include "ddl/copy/branch_spans.h"
 #include "ddl/table/alter.h"
 #include "ddl/table/replace_key.h"
@@ -64,12 +65,24 @@ static bool has_same_options(const Sherd__V1__TableDesc *x, const Sherd__V1__Tab
     return has;
 }
 
-/* The options that the plan stores would undo a change since then, or lack one of a former host's rule. */
-static bool has_stale_options(struct ddl *d, const struct moving *t, const Sherd__V1__TableDesc *is)
+/* A plan with a new key or new options was checked against the whole definition, so any change outdates it. */
+static bool has_stale_definition(const struct moving *t, const Sherd__V1__TableDesc *is)
 {
-    bool leaves = table_host_id(is) != 0 && table_host_id(t->fresh) == 0;
-    return (!has_same_options(t->old, t->fresh) && !has_same_options(t->old, is)) ||
-           (leaves && !colocation_left_with_rule(d, t->fresh, table_host_id(is)));
+    unsigned passing = FIELD_VERSION | FIELD_LOCAL_TIME | FIELD_JOB | FIELD_RESERVATION |
+                       FIELD_COUNTER | FIELD_LOGGING;
+    return (move_changes_key(t) || !has_same_options(t->old, t->fresh)) &&
+           !fields_equal_without(&t->old->base, &is->base, passing);
+}
+
+/* A table that leaves its host or gets another must still be kept where the present rule says. */
+static bool escapes_rule(struct ddl *d, const struct moving *t, const Sherd__V1__TableDesc *is)
+{
+    const Sherd__V1__TableDesc *host = catalog_table_by_id(d->catalog, table_host_id(t->fresh));
+    if (table_host_id(is) == table_host_id(t->fresh)) {
+        return false;
+    }
+    return table_host_id(t->fresh) == 0 ? !colocation_left_with_rule(d, t->fresh, table_host_id(is))
+                                        : host == NULL || !colocation_keeps_regions(d, is, host);
 }
 
 static struct status *overtaken(const struct moving *t)
@@ -86,9 +99,8 @@ static struct status *check_new_key(struct ddl *d, const struct moving *t,
     bool is_needed = false;
     if (!is->hidden_primary_key) {
         TRY(key_has_dependents(d, is, &is_needed));
-        is_needed |=
-            is->indexes[0]->is_replica_identity || is->n_heirs > 0 || colocation_ties_key(d, is);
     }
+    is_needed |= colocation_ties_key(d, is);
     bool keeps_name = !is->hidden_primary_key && strcmp(is->indexes[0]->name, name) == 0;
     return is_needed || (!keeps_name && relation_exists(d, is->schema_id, name)) ? overtaken(t)
                                                                                  : NULL;
@@ -121,7 +133,8 @@ static struct status *check_fit(struct ddl *d, const struct move *m)
     TRY(move_group(d, m->v[0].old, &now));
     for (const struct moving *t = m->v; t < m->v + m->n; t++) {
         const Sherd__V1__TableDesc *is = catalog_table_by_id(d->catalog, t->old->id);
-        if (now.n != m->n || !has_same_form(t->old, is) || has_stale_options(d, t, is) ||
+        if (now.n != m->n || !has_same_form(t->old, is) || has_stale_definition(t, is) ||
+            escapes_rule(d, t, is) ||
             (t == m->v && t->fresh->colocate_with != 0 && !has_host(d, t))) {
             return overtaken(t);
         }

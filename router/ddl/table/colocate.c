@@ -5,6 +5,7 @@
 #include "analyze/analyze.h"
 #include "catalog/mentions.h"
 #include "catalog/partition.h"
+#include "catalog/placement/placement_rule.h"
 #include "ddl/trigger/event_trigger.h"
 #include "router_internal.h"
 
@@ -197,6 +198,14 @@ bool colocation_left_with_rule(struct ddl *d, const Sherd__V1__TableDesc *t, uin
     return is_same;
 }
 
+bool colocation_keeps_regions(struct ddl *d, const Sherd__V1__TableDesc *t,
+                              const Sherd__V1__TableDesc *host)
+{
+    const char *was = table_placement_rule(d->catalog, t).regions;
+    const char *will = table_placement_rule(d->catalog, host).regions;
+    return was == NULL || (will != NULL && strcmp(was, will) == 0);
+}
+
 static void take_rule(struct ddl *d, Sherd__V1__TableDesc *t, const Sherd__V1__TableDesc *host)
 {
     size_t count = 0;
@@ -292,11 +301,11 @@ struct status *colocation_of_new(struct ddl *d, Sherd__V1__TableDesc *t)
     }
     if (version_has(meta_version(router_meta(d->router)), FEATURE_BOUND_DEFINITIONS)) {
         wait_for_keys(d, t, host);
-    } else {
-        ddl_notice(d, "table \"%s\" is not co-located: the upgrade of the cluster is not finished",
-                   t->name);
-        t->colocate_later_id = 0;
+        return colocation_touch_host(d, host->id);
     }
+    ddl_notice(d, "table \"%s\" is not co-located: the upgrade of the cluster is not finished",
+               t->name);
+    t->colocate_later_id = 0;
     return NULL;
 }
 

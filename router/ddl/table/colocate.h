@@ -28,6 +28,9 @@ struct status *colocation_join(struct ddl *d, Sherd__V1__TableDesc *t,
 void colocation_leave(struct ddl *d, Sherd__V1__TableDesc *t);
 /* Whether t, which has left the host, has the rule that it would take over now. */
 bool colocation_left_with_rule(struct ddl *d, const Sherd__V1__TableDesc *t, uint32_t host_id);
+/* Whether t would stay in the regions that its present rule names, if it followed that of the host. */
+bool colocation_keeps_regions(struct ddl *d, const Sherd__V1__TableDesc *t,
+                              const Sherd__V1__TableDesc *host);
 /* For a new table with colocate_later_id, once its indexes are known. */
 struct status *colocation_of_new(struct ddl *d, Sherd__V1__TableDesc *t) STATUS_MUST_CHECK;
 /* Chooses the buckets of `fresh`, a new form of `old` whose indexes are about to get new ids. */

@@ -15,6 +15,7 @@
 #include "alter.h"
 #include "analyze/analyze.h"
 #include "catalog/placement/placement_rule.h"
+#include "catalog/row_ttl.h"
 #include "colocate.h"
 #include "ddl/copy/move_plan.h"
 #include "router_internal.h"
@@ -246,8 +247,7 @@ static struct status *join(struct ddl *d, Sherd__V1__TableDesc *t, const struct 
     const Sherd__V1__TableDesc *near = NULL;
     TRY(near_table(d, w, &near));
     struct table_set guests = colocation_guests(d, t, true);
-    struct placement_rule was = table_placement_rule(d->catalog, t);
-    struct placement_rule will = table_placement_rule(d->catalog, near);
+    const Sherd__V1__TableDesc *stored = table_now(d, t->id);
     if (near->id == t->id) {
         return status_new(INVALID, "table \"%s\" cannot be co-located with itself", t->name);
     }
@@ -266,10 +266,10 @@ static struct status *join(struct ddl *d, Sherd__V1__TableDesc *t, const struct 
                            "A permanent table cannot lie in the buckets of a temporary one.");
     }
     TRY(colocation_join(d, t, near));
-    if (was.regions != NULL && (will.regions == NULL || strcmp(was.regions, will.regions) != 0)) {
+    if (!colocation_keeps_regions(d, stored, near)) {
         return status_hint(cannot_join(t, near),
                            "Its rows are kept in the regions %s. Give table \"%s\" the same rule.",
-                           was.regions, near->name);
+                           table_placement_rule(d->catalog, stored).regions, near->name);
     }
     warn_of_other_column(d, t, near);
     return NULL;
@@ -344,6 +344,21 @@ struct status *sharding_plan(struct ddl *d, Sherd__V1__TableDesc *t, size_t n,
     return check_version(d, &old, t);
 }
 
+/* A job stores the options that were planned, and holds nothing that a new row TTL names. */
+static bool has_same_expiry(const Sherd__V1__TableDesc *old, const Sherd__V1__TableDesc *t)
+{
+    for (size_t i = 0; i < t->n_options; i++) {
+        bool is_known = !row_ttl_is_option(t->options[i]);
+        for (size_t k = 0; k < old->n_options; k++) {
+            is_known |= strcmp(old->options[k], t->options[i]) == 0;
+        }
+        if (!is_known) {
+            return false;
+        }
+    }
+    return true;
+}
+
 struct status *sharding_alter(struct ddl *d, const Sherd__V1__TableDesc *old,
                               Sherd__V1__TableDesc *t, size_t n, PgQuery__Node *const *options,
                               bool is_reset)
@@ -354,7 +369,9 @@ struct status *sharding_alter(struct ddl *d, const Sherd__V1__TableDesc *old,
         return move_dry_run(d, old, t);
     }
     if (sharding_moves_rows(old, t)) {
-        return move_is_possible(d, old) ? move_table(d, old, t) : rewrite_table(d, old, t, NULL, 0);
+        return move_is_possible(d, old) && has_same_expiry(old, t)
+                   ? move_table(d, old, t)
+                   : rewrite_table(d, old, t, NULL, 0);
     }
     return commit_table(d, t);
 }

@@ -36,9 +36,11 @@ def is_whole(conn):
 
 
 def participants(s, conn, statements):
+    """The metric also counts the late finalizations of earlier transactions, so this is an average."""
     before = s.metric("sherd_shard_commits_total")
-    query(conn, f"BEGIN; {statements}; COMMIT")
-    return s.metric("sherd_shard_commits_total") - before
+    for _ in range(30):
+        query(conn, f"BEGIN; {statements}; COMMIT")
+    return (s.metric("sherd_shard_commits_total") - before) // 30
 
 
 def is_one_commit(s, conn, statements):
@@ -134,6 +136,25 @@ def options_that_change_during_a_move(s):
     is_whole(conn)
 
 
+def changes_that_outdate_a_plan(s):
+    conn = fresh(s)
+    query(conn, """SET sherd.check_placement = off; CREATE TABLE other (id int PRIMARY KEY) WITH (sharding = 'hash');
+                   CREATE TABLE keyless WITH (sharding = 'hash', shards = 3) AS SELECT generate_series(200, 1, -1) id""")
+    with HeldUp(s, "invoices", "SET (colocate_with = 'other')", "42P16"):
+        query(conn, "ALTER TABLE tenants SET (regions = 'eu')")
+    query(conn, "ALTER TABLE tenants RESET (regions)")
+    with HeldUp(s, "invoices", "DROP CONSTRAINT invoices_pkey, ADD CONSTRAINT x PRIMARY KEY (tenant, number)", "42710"):
+        query(conn, "ALTER TABLE invoices ADD CONSTRAINT x FOREIGN KEY (tenant) REFERENCES tenants NOT VALID")
+    with HeldUp(s, "keyless", "ADD PRIMARY KEY (id)"):
+        query(conn, "CREATE TABLE waits (id int PRIMARY KEY) WITH (colocate_with = 'keyless')")
+    is_one_commit(s, conn, "INSERT INTO waits VALUES (7) ON CONFLICT (id) DO UPDATE SET id = 7; UPDATE keyless SET id = 7 WHERE id = 7")
+    user = s.connect()
+    query(user, "BEGIN; CREATE TABLE late (id int) WITH (colocate_with = 'other')")
+    query(conn, "SET lock_timeout = 100")
+    refused(conn, "DROP TABLE other", "55P03")
+    query(user, "ROLLBACK")
+
+
 def temporary_host(s):
     conn = fresh(s)
     query(conn, "CREATE TEMPORARY TABLE brief (id int PRIMARY KEY) WITH (sharding = 'hash', shards = 3)")
@@ -213,6 +234,7 @@ if __name__ == "__main__":
         server.start()
         code = run_cases([(f.__name__, lambda f=f: f(server))
                           for f in (indexes_lie_with_their_rows, joining_and_leaving, reference_tables, replacing_a_key,
-                                    options_that_change_during_a_move, temporary_host, rewrites, truncation, dropping_the_host, dumps)
+                                    options_that_change_during_a_move, changes_that_outdate_a_plan, temporary_host, rewrites, truncation,
+                                    dropping_the_host, dumps)
                           if f.__name__ in sys.argv or len(sys.argv) == 1])
     sys.exit(code)
