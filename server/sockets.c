@@ -123,11 +123,22 @@ static void make_room(void)
     }
 }
 
-/* The kernel gives the lowest free descriptor, so its number tells how many are in use. */
+/* The kernel gives the lowest free descriptor, so its number tells how many are in use. That of a new
+ * connection does not, because it may fill the gap that the last ended one has left. */
+static size_t descriptors_used(int fd)
+{
+    int next = fcntl(fd, F_DUPFD_CLOEXEC, 0);
+    if (next < 0) {
+        return SIZE_MAX;
+    }
+    close(next);
+    return (size_t)next;
+}
+
 static bool admit(int fd)
 {
     size_t most = tcp_most_clients();
-    size_t used = (size_t)fd;
+    size_t used = descriptors_used(fd);
     /* gRPC closes the ended connections only after it has accepted all that wait. */
     bool is_burst = used >= most - most / 8 && is_open(limit.last_ended);
     if (is_burst || used >= most + DESCRIPTORS_FOR_NODES) {

@@ -202,7 +202,7 @@ def idle_connections_leave_the_stores_their_files():
 
 
 def connections_to_grpc_leave_room_for_logins():
-    """Every second one begins to speak HTTP/2, after which no timeout ends it."""
+    """Every second one begins to speak HTTP/2, after which no timeout ends it. They come in a burst, and then one by one."""
     preface = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + b"\0\0\0\4\0\0\0\0\0"
     s = Server()
     s.prefix = ["prlimit", "--nofile=1024:1024"]
@@ -211,6 +211,8 @@ def connections_to_grpc_leave_room_for_logins():
             c = stack.enter_context(socket.create_connection(("127.0.0.1", s.ports["grpc"]), timeout=20))
             with contextlib.suppress(ConnectionError):  # It was refused.
                 c.sendall(preface * (i % 2))
+                if i > 1000:
+                    c.recv(1)
             if i % 1000 == 0:
                 expect(run(s.connect(), "SELECT 1") == [(1,)], "a login")
         status = [os.path.join(BIN, "sherd"), "status", "--check", "-h", "127.0.0.1", "-p", str(s.ports["grpc"])]
