@@ -8,12 +8,14 @@
 #include "vector_build.h"
 
 #include "base/log.h"
+#include "base/order.h"
 
 enum {
     REST_MS = 200,
     REST_FACTOR = 20, /* After a look in vain, it rests so many times as long as that took. */
     RETRY_MS = 1000,
-    LOOK_MS = 1000,   /* It counts a few lists, which takes no longer than this. */
+    LOOK_MS = 1000, /* A look needs at most this, and ROW_NS for each row. */
+    ROW_NS = 20000,
     PATIENCE_MS = 10000,
     /* The lock of the swap is given up before the search for deadlocks could choose a user. */
     SWAP_PATIENCE_MS = 40,
@@ -45,7 +47,7 @@ static struct status *count_list(struct ddl *d, struct txn *txn, const Sherd__V1
 
 /* Lists become crowded when the table grows, and when new rows are unlike those of the training. */
 static struct status *is_due(struct ddl *d, const Sherd__V1__TableDesc *t,
-                             const Sherd__V1__IndexDesc *ix, bool *out)
+                             const Sherd__V1__IndexDesc *ix, double *io_counted, bool *out)
 {
     struct tree_facts facts;
     if (!vector_index_facts(t, ix, &facts)) {
@@ -63,6 +65,7 @@ static struct status *is_due(struct ddl *d, const Sherd__V1__TableDesc *t,
         pairs += count * count;
     }
     txn_rollback(d->f, txn);
+    *io_counted += rows;
     *out = pairs > VECTOR_CROWDING_MAX * facts.crowding * rows || rows * SHRINKAGE_MAX < facts.rows;
     return st;
 }
@@ -107,7 +110,7 @@ static struct status *build_copy_of(struct ddl *d, const Sherd__V1__TableDesc *t
 
 /* Takes one step if any is due: it builds a copy, or puts a finished one in place. */
 static struct status *tune_table(struct fiber *f, struct router *r, uint32_t table_id,
-                                 bool *out_has_worked)
+                                 double *io_counted, bool *out_has_worked)
 {
     SCOPED_CHANGE(d, f, r);
     const Sherd__V1__TableDesc *t = catalog_table_by_id(d.catalog, table_id);
@@ -124,7 +127,7 @@ static struct status *tune_table(struct fiber *f, struct router *r, uint32_t tab
     }
     for (size_t i = 1; i < t->n_indexes; i++) {
         if (index_is_vector(t->indexes[i])) {
-            TRY(is_due(&d, t, t->indexes[i], out_has_worked));
+            TRY(is_due(&d, t, t->indexes[i], io_counted, out_has_worked));
         }
         if (*out_has_worked) {
             return build_copy_of(&d, t, t->indexes[i]);
@@ -142,14 +145,15 @@ static struct status *run(struct fiber *f, struct active_job *job)
     uint32_t table_id = (uint32_t)job->held.job_id;
     uint64_t began_ns = loop_clock_ns(r->loop);
     bool has_worked = false;
-    struct status *st = tune_table(f, r, table_id, &has_worked);
+    double rows = 0;
+    struct status *st = tune_table(f, r, table_id, &rows, &has_worked);
     if (st == NULL ? has_worked : error_is_transient(st) || strcmp(st->sqlstate, "55P03") == 0) {
         job->again_ms = st == NULL ? 1 : RETRY_MS;
         return st;
     }
     uint64_t took_ns = loop_clock_ns(r->loop) - began_ns;
-    if (!has_worked && took_ns > ms_to_ns(LOOK_MS)) { /* The rest of it was a wait for a shard. */
-        took_ns = ms_to_ns(LOOK_MS);
+    if (!has_worked) { /* Any further time was a wait for a shard. */
+        took_ns = earlier_time(took_ns, ms_to_ns(LOOK_MS) + ((uint64_t)rows * ROW_NS));
     }
     uint64_t rest_ns = ms_to_ns(REST_MS) + (REST_FACTOR * took_ns);
     if (st != NULL && !r->is_closing) {
