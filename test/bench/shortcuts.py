@@ -308,6 +308,17 @@ def deferred_reads(rig: Rig, name: str) -> Iterator[Trial]:
                 lambda is_on: rig.drive(rig.bank, script, 8, sign, "read_leases" if is_on else f"read_leases,{name}"), is_saved=True)
 
 
+@shortcut("short_lookups")
+def short_lookups(rig: Rig, name: str) -> Iterator[Trial]:
+    execute(rig.system, """CREATE TABLE tenant (id int PRIMARY KEY) WITH (sharding = 'hash', shards = 3);
+        CREATE TABLE bill (tenant int, id int, number int, note text, PRIMARY KEY (tenant, id), UNIQUE (tenant, number))
+            WITH (colocate_with = 'tenant');
+        INSERT INTO bill SELECT i % 100, i, i, '' FROM generate_series(0, 9999) i""")
+    script = "\\set n random(0, 9999)\nSELECT note FROM bill WHERE tenant = :n % 100 AND number = :n;"
+    yield rig.counted(name, "a co-located row by a unique index, 8 clients", script, 8, "sherd_meta_timestamps_total", rig.system,
+                      is_saved=True)
+
+
 @shortcut("catalog_shortcuts")
 def catalog_shortcuts(rig: Rig, name: str) -> Iterator[Trial]:
     execute(rig.system, "; ".join(f"CREATE TABLE many{i} (id int PRIMARY KEY, a text, b date)" for i in range(200)))

@@ -16,7 +16,7 @@ import known  # noqa: E402
 from cluster import Cluster  # noqa: E402
 from places import PLACES  # noqa: E402
 from player import NO_WAIT, Outcome, Player, Trial  # noqa: E402
-from postgres import DEFECT, Postgres  # noqa: E402
+from postgres import DEFECT, Postgres, report_difference  # noqa: E402
 from ways import WAYS  # noqa: E402
 
 LATE = ("cached", "prepared", "waiting")
@@ -133,7 +133,7 @@ def main():
                 is_compared = not postgres or is_comparable(ours[case], wanted)
                 counts[reason or ("different" if kind else "agree" if is_compared else "not compared")] += 1
                 if kind and not reason:
-                    print(f"{kind}: {trial} {case}\n  sherd  {ours.get(case)}\n  wanted {wanted}", flush=True)
+                    report_difference(f"{kind}: {trial} {case}\n  sherd  {ours.get(case)}\n  wanted {wanted}", None, is_defect=True)
     print(f"{len(chosen)} trials, {counts.total()} cases, {counts['different']} differ")
     print("".join(f"{count:7} {what}\n" for what, count in counts.most_common()), end="")
     return int(counts["different"] > 0 or not counts)

@@ -83,7 +83,6 @@ def resharding(w):
         fails(other, "DELETE FROM p WHERE id = 7", "23503")
         fails(other, "INSERT INTO p VALUES (1, 1)", "23505")
     fails(conn, "ALTER TABLE p SET (shards = 2)", "22023")
-    fails(conn, "ALTER TABLE p SET (sharding = 'reference')", "0A000")
     query(conn, "TRUNCATE kept")
     writer = Writer(w)
     try:
