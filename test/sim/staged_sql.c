@@ -620,7 +620,7 @@ static void second_attempt_in_a_circle(void)
     expect(&trial.one, "SELECT v FROM b WHERE id = 1", "0");
     expect(&trial.two, "UPDATE a SET v = 2 WHERE id = 2; UPDATE b SET v = 2 WHERE id = 1", "");
     expect(&trial.two, "SELECT v FROM a WHERE id = 1", "0");
-    sim_net_latency(world.cluster.net, HOME, NODES, 40 * ONE_WAY_US);
+    sim_net_latency(world.cluster.net, HOME, NODES, UINT64_C(40) * ONE_WAY_US);
     cluster_spawn(trial.one.node, send_question, &first);
     pass_ms(80);
     cluster_spawn(trial.two.node, send_question, &second);

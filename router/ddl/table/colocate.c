@@ -224,7 +224,10 @@ static void take_rule(struct ddl *d, Sherd__V1__TableDesc *t, const Sherd__V1__T
 
 void colocation_leave(struct ddl *d, Sherd__V1__TableDesc *t)
 {
-    take_rule(d, t, catalog_table_by_id(d->catalog, table_host_id(t)));
+    const Sherd__V1__TableDesc *host = catalog_table_by_id(d->catalog, table_host_id(t));
+    if (host != NULL) { /* An earlier release may have dropped the one that it waits for. */
+        take_rule(d, t, host);
+    }
     t->colocate_with = t->colocate_index = t->colocate_later_id = t->hash_columns = 0;
 }
 
