@@ -13,7 +13,7 @@ import statistics
 import tempfile
 import time
 
-from machines_rig import Clients, Postgres, Sherd, System, expect
+from machines_rig import CLIENTS_SHARE, Clients, Postgres, Sherd, System, expect
 from systems import await_quiet, in_turn, spread_text
 from table import Table, number
 
@@ -83,6 +83,19 @@ def measure(clients: Clients, seconds: int) -> Sample:
     return Sample(sum(rates[second] for second in range(first, first + seconds)) / seconds, cores, clients.nodes())
 
 
+def warm_up(clients: Clients) -> None:
+    """Each new process of PostgreSQL fills its own caches and plans each statement five times. With a small share, that would
+    last into the measurement. sherd keeps its share, because its scheduler would react."""
+    system, share = clients.system, clients.system.share
+    if isinstance(system, Postgres):
+        system.limit(1)
+        clients.machine.limit(1)
+    clients.run(WARM_S / 2)
+    system.limit(share)
+    clients.machine.limit(CLIENTS_SHARE)
+    clients.run(WARM_S / 2)
+
+
 def count_moved(before: dict[int, object], after: dict[int, object]) -> int:
     return sum(before.get(shard) != place for shard, place in after.items())
 
@@ -102,7 +115,7 @@ def compare(run: Run, table: Table) -> None:
     for round_number in range(args.rounds):
         for entrant in in_turn(entrants, round_number):
             with run.clients(*entrant) as clients:
-                clients.run(WARM_S)
+                warm_up(clients)
                 samples[entrant].append(measure(clients, args.seconds))
     for (system, options), results in samples.items():
         rates = [sample.rate for sample in results]

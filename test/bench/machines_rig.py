@@ -19,7 +19,7 @@ from server import Server, await_that, expect
 PERIOD_US = 10_000
 USUAL_WEIGHT = 1024  # cpu.shares
 CLIENTS_SHARE = 0.2  # of a core
-BUCKETS = 18
+BUCKETS = 36  # Fewer would outgrow the small shards, and be doubled during a run.
 FOUNDERS = 3
 
 
