@@ -22,6 +22,9 @@ PAGE = ROOT / "docs/reference/benchmarks.md"
 # The name in the page's markers, and the command. Each names its sizes, because the page shows it in place of a description.
 SECTIONS = {
     "zones": "zones.py small:1 grown:1 tracker:1 grown:2 --settle 15",
+    "machines": "machines.py boards:plain billing:plain --unordered --settle 120",
+    "buckets": "machines.py billing:keyed --unordered --connect any --settle 30",
+    "growing": "machines.py boards:plain --settle 70 --grow 120",
     "databases": "databases.py --settle 150",
     "transactions": "compare.py --only 'TPC-B,oltp_read_write, 32 threads$'",
     "reports": "reports.py tpch logs --scale 0.3 --parts steady,writers",
