@@ -194,6 +194,12 @@ void sched_rules_status(struct meta_sched *m, struct arena *a, Sherd__V1__MetaSt
         add_sentence(&r, "the oracle", placement_survey_obstacle(r.survey, rule_of_oracle(m), true),
                      departure);
     }
+    const char *stray = table_name(&m->server->fsm.map, rule_stray_partition(m), a);
+    if (stray != NULL) {
+        add_sentence(&r, stray,
+                     "it is co-located with a table whose regions are not those of its parent",
+                     NULL);
+    }
     for (size_t i = 0; i < reply->n_shards; i++) {
         report_shard(&r, reply->shards[i]);
     }

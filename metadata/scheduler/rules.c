@@ -44,6 +44,7 @@ struct rules {
     size_t table_count;
     struct rule_run *runs; /* by id; the first is that of the keys before all tables */
     size_t run_count;
+    uint32_t stray_partition;
 };
 
 void rules_destroy(struct rules *r)
@@ -236,6 +237,14 @@ static struct placement_rule rule_with_parents(const struct rules *r, const stru
     return rule;
 }
 
+/* A co-located partition follows the table that it lies with, whatever its parent says. */
+static bool is_stray(const struct rules *r, const struct table_facts *t, const char *regions)
+{
+    const struct table_facts *parent = t->colocate_with != 0 ? find_table(r, t->parent_id) : NULL;
+    const char *wanted = parent != NULL ? rule_with_parents(r, parent).regions : NULL;
+    return wanted != NULL && wanted[0] != '\0' && (regions == NULL || strcmp(regions, wanted) != 0);
+}
+
 static void make_runs(struct rules *r, const struct omap *map, struct placement_rule of_cluster)
 {
     r->runs = ARENA_ARRAY(r->arena, struct rule_run, r->table_count + 1);
@@ -257,6 +266,7 @@ static void make_runs(struct rules *r, const struct omap *map, struct placement_
             r->runs[r->run_count++].rule = (struct shard_rule){.stated = rule, .table_id = t->id};
         }
         r->runs[r->run_count - 1].last_id = t->id;
+        r->stray_partition = is_stray(r, t, rule.regions) ? t->id : r->stray_partition;
     }
 }
 
@@ -380,6 +390,11 @@ static const struct rules *rules_now(struct meta_sched *m)
         m->rules = fresh;
     }
     return m->rules;
+}
+
+uint32_t rule_stray_partition(struct meta_sched *m)
+{
+    return rules_now(m)->stray_partition;
 }
 
 bool rules_exist(struct meta_sched *m)

@@ -54,6 +54,8 @@ const struct placement_rule *rule_of_oracle(struct meta_sched *m);
 /* The id of the last table inside the key range at which another rule begins; 0: there is none. An
  * empty `end` is the end of the key space. */
 uint32_t rule_border_in(struct meta_sched *m, struct slice start, struct slice end);
+/* A partition that co-location keeps in other regions than its parent names, or 0. */
+uint32_t rule_stray_partition(struct meta_sched *m);
 /* Whether any rule is set in the cluster. */
 bool rules_exist(struct meta_sched *m);
 
