@@ -40,22 +40,6 @@ static struct status *read_plan(struct ddl *d, struct job_run *run, struct move 
 
 /* ---- whether the copy still fits ---- */
 
-static bool has_same_form(const Sherd__V1__TableDesc *was, const Sherd__V1__TableDesc *is)
-{
-    bool has = is != NULL && is->n_columns == was->n_columns && is->n_indexes == was->n_indexes &&
-               is->parent_id == was->parent_id && is->sharding == was->sharding &&
-               is->colocate_with == was->colocate_with &&
-               is->colocate_later_id == was->colocate_later_id;
-    for (size_t i = 0; has && i < is->n_columns; i++) {
-        has = is->columns[i]->type == was->columns[i]->type &&
-              is->columns[i]->dropped == was->columns[i]->dropped;
-    }
-    for (size_t i = 0; has && i < is->n_indexes; i++) {
-        has = is->indexes[i]->index_id == was->indexes[i]->index_id;
-    }
-    return has;
-}
-
 static bool has_same_options(const Sherd__V1__TableDesc *x, const Sherd__V1__TableDesc *y)
 {
     bool has = x->n_options == y->n_options;
@@ -65,13 +49,27 @@ static bool has_same_options(const Sherd__V1__TableDesc *x, const Sherd__V1__Tab
     return has;
 }
 
-/* A plan with a new key or new options was checked against the whole definition, so any change outdates it. */
-static bool has_stale_definition(const struct moving *t, const Sherd__V1__TableDesc *is)
+/* Any change of the definition outdates the plan, apart from those that are named here. A new key and new
+ * options were checked against these too. */
+static bool has_planned_definition(const struct moving *t, const Sherd__V1__TableDesc *is)
 {
     unsigned passing = FIELD_VERSION | FIELD_LOCAL_TIME | FIELD_JOB | FIELD_RESERVATION |
                        FIELD_COUNTER | FIELD_LOGGING;
-    return (move_changes_key(t) || !has_same_options(t->old, t->fresh)) &&
-           !fields_equal_without(&t->old->base, &is->base, passing);
+    Sherd__V1__TableDesc now = *is;
+    if (!move_changes_key(t) && has_same_options(t->old, t->fresh)) {
+        passing |= FIELD_DERIVED_LINK | FIELD_ROLE_NAME;
+        now.name = t->old->name;
+        now.schema_id = t->old->schema_id;
+        now.options = t->old->options;
+        now.n_options = t->old->n_options;
+        now.constraints = t->old->constraints;
+        now.n_constraints = t->old->n_constraints;
+        now.triggers = t->old->triggers;
+        now.n_triggers = t->old->n_triggers;
+        now.policies = t->old->policies;
+        now.n_policies = t->old->n_policies;
+    }
+    return fields_equal_without(&t->old->base, &now.base, passing);
 }
 
 /* A table that leaves its host or gets another must still be kept where the present rule says. */
@@ -133,7 +131,7 @@ static struct status *check_fit(struct ddl *d, const struct move *m)
     TRY(move_group(d, m->v[0].old, &now));
     for (const struct moving *t = m->v; t < m->v + m->n; t++) {
         const Sherd__V1__TableDesc *is = catalog_table_by_id(d->catalog, t->old->id);
-        if (now.n != m->n || !has_same_form(t->old, is) || has_stale_definition(t, is) ||
+        if (now.n != m->n || is == NULL || !has_planned_definition(t, is) ||
             escapes_rule(d, t, is) ||
             (t == m->v && t->fresh->colocate_with != 0 && !has_host(d, t))) {
             return overtaken(t);

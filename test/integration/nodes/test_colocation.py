@@ -6,7 +6,7 @@ import sys
 from cluster import query
 from nodes.test_reshard import JOBS, HeldUp, options
 from operations.test_backup import one, refused, same
-from server import Server, await_that, expect, expect_text, run_cases
+from server import BIN, Server, await_that, expect, expect_text, run_cases
 
 SCHEMA = """
     CREATE TABLE tenants (id int PRIMARY KEY, name text) WITH (sharding = 'hash', shards = 3);
@@ -155,6 +155,31 @@ def changes_that_outdate_a_plan(s):
     query(user, "ROLLBACK")
 
 
+def renamed_label_during_a_move(s):
+    conn = fresh(s)
+    query(conn, """CREATE TYPE state AS ENUM ('open'); ALTER TABLE invoices ADD s state;
+                   CREATE UNIQUE INDEX ON invoices (id) WHERE s = 'open'""")
+    with HeldUp(s, "tenants", "SET (shards = 2)"):
+        query(conn, "ALTER TYPE state RENAME VALUE 'open' TO 'active'; ALTER TYPE state ADD VALUE 'open'")
+        query(conn, "UPDATE invoices SET s = 'active' WHERE tenant = 1")
+    refused(conn, "UPDATE invoices SET s = 'active' WHERE tenant = 2", "23505")
+    is_whole(conn)
+
+
+def partition_outside_its_regions(s):
+    def is_reported():
+        done = subprocess.run([f"{BIN}/sherd", "status", "--check", "-h", "127.0.0.1", "-p", str(s.ports["grpc"])],
+                              capture_output=True, text=True, check=False)
+        return done.returncode != 0 and "public.part is not met: it is co-located" in done.stdout
+
+    conn = fresh(s)
+    query(conn, """SET sherd.check_placement = off; CREATE TABLE whole (id int PRIMARY KEY) PARTITION BY RANGE (id) WITH (regions = 'eu');
+                   CREATE TABLE part PARTITION OF whole DEFAULT WITH (colocate_with = 'tenants')""")
+    await_that(is_reported, "status names the partition")
+    query(conn, "ALTER TABLE tenants SET (regions = 'eu')")
+    await_that(lambda: not is_reported(), "both have the same regions")
+
+
 def temporary_host(s):
     conn = fresh(s)
     query(conn, "CREATE TEMPORARY TABLE brief (id int PRIMARY KEY) WITH (sharding = 'hash', shards = 3)")
@@ -234,7 +259,7 @@ if __name__ == "__main__":
         server.start()
         code = run_cases([(f.__name__, lambda f=f: f(server))
                           for f in (indexes_lie_with_their_rows, joining_and_leaving, reference_tables, replacing_a_key,
-                                    options_that_change_during_a_move, changes_that_outdate_a_plan, temporary_host, rewrites, truncation,
-                                    dropping_the_host, dumps)
+                                    options_that_change_during_a_move, changes_that_outdate_a_plan, renamed_label_during_a_move,
+                                    partition_outside_its_regions, temporary_host, rewrites, truncation, dropping_the_host, dumps)
                           if f.__name__ in sys.argv or len(sys.argv) == 1])
     sys.exit(code)
