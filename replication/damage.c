@@ -91,6 +91,33 @@ struct status *damage_open(struct group *g)
     return NULL;
 }
 
+struct patch_sync {
+    struct store *store;
+    struct status *result;
+};
+
+static void sync_patches(void *arg)
+{
+    struct patch_sync *x = arg;
+    x->result = store_sync_patches(x->store);
+}
+
+struct status *damage_clear_for_new(struct fiber *f, struct group_host *h, uint64_t group_id)
+{
+    struct patch_sync sync = {.store = h->opt.state};
+    uint8_t key[24] = {0};
+    size_t len = 0;
+    host_applied_key(key, &len, group_id);
+    if (store_has_hole(sync.store, slice_make(key, len), slice_make(key, len + 1))) {
+        store_batch_clear(h->batch);
+        TRY(store_patch(sync.store, slice_make(key, len), slice_make(key, len + 1), h->batch));
+    }
+    if (store_has_unsynced_patches(sync.store)) {
+        fiber_run_on(f, h->checkpoint_worker, sync_patches, &sync);
+    }
+    return sync.result;
+}
+
 void damage_reload(struct group *g, uint64_t term)
 {
     g->damage.session = 0;

@@ -8,6 +8,10 @@
 struct status *damage_excuse(struct group *g, struct status *st) STATUS_MUST_CHECK;
 /* After the log was loaded at a start. Fails if the only voter lacks its state. */
 struct status *damage_open(struct group *g) STATUS_MUST_CHECK;
+/* Before the log of a new replica is created. It has applied nothing, so this closes a hole over its applied
+ * index, and keeps a crash from bringing one back. */
+struct status *damage_clear_for_new(struct fiber *f, struct group_host *h,
+                                    uint64_t group_id) STATUS_MUST_CHECK;
 /* Has the state machine load the snapshot that the leader of that term has sent. */
 void damage_reload(struct group *g, uint64_t term);
 /* Whether this replica has asked for the snapshot of that session, which it then takes at any index. */

@@ -724,8 +724,12 @@ struct status *group_bootstrap(struct fiber *f, struct group_host *h, uint64_t g
     w.op.count = count > 0 ? 1 : 0;
     w.op.home = h->home;
     w.op.flush_number = count > 0 ? damage_flush_number(h, h->opt.state) : 0;
+    bool is_new = directory_find(siblings_directory(h), group_id) == GROUP_NO_HOME;
     if (directory_create_begin(siblings_directory(h), group_id, h->home)) {
-        op_wait_run(f, h, &w);
+        w.op.st = is_new ? damage_clear_for_new(f, h, group_id) : NULL;
+        if (w.op.st == NULL) {
+            op_wait_run(f, h, &w);
+        }
         directory_create_end(siblings_directory(h), group_id, w.op.st == NULL);
     } else {
         w.op.st = on_another_loop(group_id);

@@ -135,6 +135,36 @@ static void a_snapshot_that_is_damaged_on_arrival_comes_again(void **state)
     cluster_stop(&c);
 }
 
+static void create_another_group(struct fiber *f, struct node *n)
+{
+    enum { OTHER_GROUP = 99 };
+    uint8_t key[24] = {0};
+    size_t len = 0;
+    host_applied_key(key, &len, OTHER_GROUP);
+    struct slice start = slice_make(key, len);
+    struct slice end = slice_make(key, len + 1);
+    store_mem_damage(n->state, start, end);
+    struct buf value = {0};
+    bool is_found = false;
+    assert_true(status_consume(store_get(n->state, NULL, start, &value, &is_found)));
+    assert_ok(group_bootstrap(
+        f, n->host, OTHER_GROUP, 1,
+        &(struct group_replica){.replica_id = 1, .node_id = n->id, .is_voter = true}, 1));
+    assert_false(store_has_hole(n->state, start, end));
+    assert_false(store_has_unsynced_patches(n->state));
+}
+
+/* The hole may stay while another replica of the store lacks its state. */
+static void a_new_replica_is_not_born_into_a_hole(void **state)
+{
+    (void)state;
+    struct cluster c;
+    struct node *damaged = after(start(&c));
+    damage(damaged);
+    on(damaged, create_another_group);
+    cluster_stop(&c);
+}
+
 static void nobody_serves_when_all_are_damaged(void **state)
 {
     (void)state;
@@ -157,6 +187,7 @@ int main(void)
         cmocka_unit_test(one_intact_follower_heals_the_others),
         cmocka_unit_test(a_snapshot_keeps_acknowledged_entries),
         cmocka_unit_test(a_snapshot_that_is_damaged_on_arrival_comes_again),
+        cmocka_unit_test(a_new_replica_is_not_born_into_a_hole),
         cmocka_unit_test(nobody_serves_when_all_are_damaged),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
