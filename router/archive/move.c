@@ -53,11 +53,11 @@ static bool has_same_options(const Sherd__V1__TableDesc *x, const Sherd__V1__Tab
  * options were checked against these too. */
 static bool has_planned_definition(const struct moving *t, const Sherd__V1__TableDesc *is)
 {
-    unsigned passing = FIELD_VERSION | FIELD_LOCAL_TIME | FIELD_JOB | FIELD_RESERVATION |
-                       FIELD_COUNTER | FIELD_LOGGING;
+    unsigned passing =
+        FIELD_VERSION | FIELD_LOCAL_TIME | FIELD_JOB | FIELD_RESERVATION | FIELD_COUNTER;
     Sherd__V1__TableDesc now = *is;
     if (!move_changes_key(t) && has_same_options(t->old, t->fresh)) {
-        passing |= FIELD_DERIVED_LINK | FIELD_ROLE_NAME;
+        passing |= FIELD_DERIVED_LINK | FIELD_ROLE_NAME | FIELD_LOGGING;
         now.name = t->old->name;
         now.schema_id = t->old->schema_id;
         now.options = t->old->options;

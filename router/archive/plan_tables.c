@@ -12,6 +12,8 @@
 #include "catalog/definition.h"
 #include "catalog/extensions/extension_members.h"
 #include "catalog/names.h"
+#include "catalog/placement/colocation.h"
+#include "catalog/placement/placement_rule.h"
 #include "catalog/routine.h"
 #include "catalog/text_rules.h"
 #include "ddl/definition_text.h"
@@ -155,6 +157,12 @@ static void cut_loose(struct planning *p, Sherd__V1__TableDesc *t)
         }
     }
     t->n_referenced_by = t->referenced_by_count;
+    uint32_t followed = table_host_id(t) != 0 ? table_host_id(t) : t->parent_id;
+    if (followed != 0 && !id_is_taken(p, followed) &&
+        table_adopt_rule(p->d->a, t, rule_among_tables(p->original, t))) {
+        plan_notice(p, "table \"%s\" keeps the placement rule that it has followed as its own",
+                    t->name);
+    }
     if (t->parent_id != 0 && !id_is_taken(p, t->parent_id)) {
         plan_notice(p, "partition \"%s\" becomes a table of its own", t->name);
         cut_from_parent(t);

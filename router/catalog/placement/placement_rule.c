@@ -25,7 +25,7 @@ struct placement_rule database_placement_rule(const struct catalog *c, uint32_t 
     return within_database(c, (struct placement_rule){0}, database_id);
 }
 
-struct placement_rule table_placement_rule(const struct catalog *c, const Sherd__V1__TableDesc *t)
+struct placement_rule rule_among_tables(const struct catalog *c, const Sherd__V1__TableDesc *t)
 {
     const Sherd__V1__TableDesc *host =
         table_host_id(t) != 0 ? catalog_table_by_id(c, table_host_id(t)) : NULL;
@@ -34,7 +34,29 @@ struct placement_rule table_placement_rule(const struct catalog *c, const Sherd_
          x = partition_parent(c, x)) {
         rule = placement_inherit(rule, placement_of_table(x));
     }
-    return within_database(c, rule, t->database_id);
+    return rule;
+}
+
+struct placement_rule table_placement_rule(const struct catalog *c, const Sherd__V1__TableDesc *t)
+{
+    return within_database(c, rule_among_tables(c, t), t->database_id);
+}
+
+bool table_adopt_rule(struct arena *a, Sherd__V1__TableDesc *t, struct placement_rule rule)
+{
+    struct placement_rule own = placement_of_table(t);
+    rule.regions = own.regions == NULL ? rule.regions : NULL;
+    rule.replicas = own.replicas == 0 ? rule.replicas : 0;
+    rule.leader_region = own.leader_region == NULL ? rule.leader_region : NULL;
+    size_t count = 0;
+    char **parts = placement_as_options(a, &rule, &count);
+    char **options = ARENA_ARRAY(a, char *, t->n_options + count + 1);
+    for (size_t i = 0; i < t->n_options + count; i++) {
+        options[i] = i < t->n_options ? t->options[i] : parts[i - t->n_options];
+    }
+    t->options = options;
+    t->n_options += count;
+    return count > 0;
 }
 
 struct placement_rule oracle_placement_rule(const struct catalog *c)

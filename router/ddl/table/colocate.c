@@ -4,7 +4,6 @@
 #include "alter.h"
 #include "analyze/analyze.h"
 #include "catalog/mentions.h"
-#include "catalog/partition.h"
 #include "catalog/placement/placement_rule.h"
 #include "ddl/trigger/event_trigger.h"
 #include "router_internal.h"
@@ -175,27 +174,12 @@ struct status *colocation_join(struct ddl *d, Sherd__V1__TableDesc *t,
     return NULL;
 }
 
-static char **rule_for_guests(struct ddl *d, const Sherd__V1__TableDesc *host, size_t *out_count)
-{
-    struct placement_rule rule = {0};
-    for (const Sherd__V1__TableDesc *x = host; x != NULL; x = partition_parent(d->catalog, x)) {
-        rule = placement_inherit(rule, placement_of_table(x));
-    }
-    return placement_as_options(d->a, &rule, out_count);
-}
-
 bool colocation_left_with_rule(struct ddl *d, const Sherd__V1__TableDesc *t, uint32_t host_id)
 {
-    size_t count = 0;
-    size_t own_count = 0;
-    struct placement_rule own_rule = placement_of_table(t);
-    char **parts = rule_for_guests(d, catalog_table_by_id(d->catalog, host_id), &count);
-    char **own = placement_as_options(d->a, &own_rule, &own_count);
-    bool is_same = count == own_count;
-    for (size_t i = 0; is_same && i < count; i++) {
-        is_same = strcmp(parts[i], own[i]) == 0;
-    }
-    return is_same;
+    const Sherd__V1__TableDesc *host = catalog_table_by_id(d->catalog, host_id);
+    struct placement_rule own = placement_of_table(t);
+    struct placement_rule theirs = host != NULL ? rule_among_tables(d->catalog, host) : own;
+    return placement_equal(&own, &theirs);
 }
 
 bool colocation_keeps_regions(struct ddl *d, const Sherd__V1__TableDesc *t,
@@ -206,27 +190,13 @@ bool colocation_keeps_regions(struct ddl *d, const Sherd__V1__TableDesc *t,
     return was == NULL || (will != NULL && strcmp(was, will) == 0);
 }
 
-static void take_rule(struct ddl *d, Sherd__V1__TableDesc *t, const Sherd__V1__TableDesc *host)
-{
-    size_t count = 0;
-    char **parts = rule_for_guests(d, host, &count);
-    char **options = ARENA_ARRAY(d->a, char *, t->n_options + count + 1);
-    for (size_t i = 0; i < t->n_options + count; i++) {
-        options[i] = i < t->n_options ? t->options[i] : parts[i - t->n_options];
-    }
-    t->options = options;
-    t->n_options += count;
-    if (count > 0) {
-        ddl_notice(d, "table \"%s\" keeps the placement rule of table \"%s\" as its own", t->name,
-                   host->name);
-    }
-}
-
 void colocation_leave(struct ddl *d, Sherd__V1__TableDesc *t)
 {
     const Sherd__V1__TableDesc *host = catalog_table_by_id(d->catalog, table_host_id(t));
-    if (host != NULL) { /* An earlier release may have dropped the one that it waits for. */
-        take_rule(d, t, host);
+    /* An earlier release may have dropped the one that it waits for. */
+    if (host != NULL && table_adopt_rule(d->a, t, rule_among_tables(d->catalog, host))) {
+        ddl_notice(d, "table \"%s\" keeps the placement rule of table \"%s\" as its own", t->name,
+                   host->name);
     }
     t->colocate_with = t->colocate_index = t->colocate_later_id = t->hash_columns = 0;
 }

@@ -83,6 +83,12 @@ struct status *placement_check_options(struct ddl *d, Sherd__V1__TableDesc *t, s
     return check_can_be_met(d, &rule, false);
 }
 
+bool placement_is_strict(const struct ddl *d)
+{
+    const char *strict = env_setting(&d->x->env, STRICT_PLACEMENT_SETTING);
+    return strict != NULL && strcmp(strict, "on") == 0;
+}
+
 struct table_placing {
     struct ddl *d;
     struct status *error;
@@ -96,8 +102,7 @@ static void place_table(void *ctx, uint32_t id)
     }
     x->error = schema_place_table(x->d->f, x->d->schema, id);
     if (x->error != NULL && strcmp(x->error->sqlstate, "55000") == 0 && x->d->x != NULL) {
-        const char *strict = env_setting(&x->d->x->env, STRICT_PLACEMENT_SETTING);
-        if (strict == NULL || strcmp(strict, "on") != 0) {
+        if (!placement_is_strict(x->d)) {
             env_notice(&x->d->x->env, x->error, "WARNING");
             x->error = NULL;
         }

@@ -20,5 +20,7 @@ struct status *placement_check_setting(struct ddl *d, uint32_t role, uint32_t da
 
 /* Waits until the new tables that were staged since schema_mark() lie in their regions. */
 struct status *placement_place_new_tables(struct ddl *d, int mark) STATUS_MUST_CHECK;
+/* Whether a statement must fail where it would only warn that rows may lie outside their regions. */
+bool placement_is_strict(const struct ddl *d);
 
 #endif

@@ -18,6 +18,7 @@
 #include "catalog/row_ttl.h"
 #include "colocate.h"
 #include "ddl/copy/move_plan.h"
+#include "placement.h"
 #include "router_internal.h"
 
 #include "metadata/buckets.h"
@@ -190,11 +191,14 @@ struct status *sharding_options(struct ddl *d, Sherd__V1__TableDesc *t, size_t n
     if (w.colocate != NULL) {
         const Sherd__V1__TableDesc *near = NULL;
         struct status *st = near_table(d, &w, &near);
-        if (w.has_sharding && w.shards != 0 && status_is(st, STATUS_NOT_FOUND)) {
+        if (w.has_sharding && w.shards != 0 && status_is(st, STATUS_NOT_FOUND) &&
+            !placement_is_strict(d)) {
             /* That is how pg_dump writes the options, and its dump may lack the other table. */
             env_notice(&d->x->env,
-                       status_sql(INVALID, "01000", "table \"%s\" is not co-located: %s", t->name,
-                                  st->message),
+                       status_sql(INVALID, "01000",
+                                  "table \"%s\" is not co-located, and follows no other table's "
+                                  "placement rule: %s",
+                                  t->name, st->message),
                        "WARNING");
             status_free(st);
             return take_sharding(t, &w);

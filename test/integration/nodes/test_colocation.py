@@ -2,6 +2,7 @@
 """Co-located tables are ordinary tables: test_colocation.py [CASE...]"""
 import subprocess
 import sys
+import tempfile
 
 from cluster import query
 from nodes.test_reshard import JOBS, HeldUp, options
@@ -148,6 +149,11 @@ def changes_that_outdate_a_plan(s):
     with HeldUp(s, "keyless", "ADD PRIMARY KEY (id)"):
         query(conn, "CREATE TABLE waits (id int PRIMARY KEY) WITH (colocate_with = 'keyless')")
     is_one_commit(s, conn, "INSERT INTO waits VALUES (7) ON CONFLICT (id) DO UPDATE SET id = 7; UPDATE keyless SET id = 7 WHERE id = 7")
+    query(conn, "ALTER DATABASE sherd SET sherd.strict_replication = on")
+    with HeldUp(s, "invoices", "DROP CONSTRAINT invoices_pkey, ADD PRIMARY KEY (tenant, number)", "55000"):
+        query(conn, "SELECT pg_create_logical_replication_slot('feed', 'test_decoding')")
+    query(conn, "SELECT pg_drop_replication_slot('feed')")
+    query(conn, "ALTER DATABASE sherd RESET sherd.strict_replication")
     user = s.connect()
     query(user, "BEGIN; CREATE TABLE late (id int) WITH (colocate_with = 'other')")
     query(conn, "SET lock_timeout = 100")
@@ -178,6 +184,17 @@ def partition_outside_its_regions(s):
     await_that(is_reported, "status names the partition")
     query(conn, "ALTER TABLE tenants SET (regions = 'eu')")
     await_that(lambda: not is_reported(), "both have the same regions")
+
+
+def restored_alone(s):
+    conn, folder = fresh(s), f"'file://{ROOT}/alone'"
+    query(conn, """SET sherd.check_placement = off; ALTER TABLE tenants SET (replicas = 3);
+                   CREATE TABLE whole (id int) PARTITION BY RANGE (id) WITH (replicas = 5); CREATE TABLE part PARTITION OF whole DEFAULT""")
+    query(conn, f"BACKUP TABLE tenants, invoices, whole TO {folder}")
+    for table, wanted in ("invoices", [*INSIDE[:2], "replicas=3"]), ("part", ["replicas=5"]):
+        query(conn, f"RESTORE TABLE {table} AS {table}_back FROM {folder}")
+        same(sorted(wanted), sorted(options(conn, f"{table}_back")))
+    is_whole(conn)
 
 
 def temporary_host(s):
@@ -252,14 +269,17 @@ def dumps(s):
     query(conn, "DROP TABLE keyless, invoices, tenants")
     tool("pg_restore", "--single-transaction", data=older)
     same(INSIDE[:2], options(conn, "keyless"))
+    query(conn, "SET sherd.strict_placement = on")
+    refused(conn, "CREATE TABLE lost (id int) WITH (sharding = 'hash', shards = 3, colocate_with = 'tenants')", "42P01")
 
 
 if __name__ == "__main__":
-    with Server() as server:
+    with tempfile.TemporaryDirectory() as ROOT, Server(values={"backup.directories": f"[{ROOT}]"}) as server:
         server.start()
         code = run_cases([(f.__name__, lambda f=f: f(server))
                           for f in (indexes_lie_with_their_rows, joining_and_leaving, reference_tables, replacing_a_key,
                                     options_that_change_during_a_move, changes_that_outdate_a_plan, renamed_label_during_a_move,
-                                    partition_outside_its_regions, temporary_host, rewrites, truncation, dropping_the_host, dumps)
+                                    partition_outside_its_regions, restored_alone, temporary_host, rewrites, truncation,
+                                    dropping_the_host, dumps)
                           if f.__name__ in sys.argv or len(sys.argv) == 1])
     sys.exit(code)
