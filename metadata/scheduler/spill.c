@@ -70,7 +70,9 @@ static void reverse(struct meta_sched *m, struct lead_state *x, uint64_t node_id
 static bool is_pending(const struct meta_sched *m, const struct lead_state *x)
 {
     if (x->plan.has_spilled) {
-        return x->sums.rate_at_lead == x->sums.rate && x->pull.node == x->plan.node_id;
+        /* Buckets always count as at the lead node, and a pull fades long after the clients have left. */
+        return x->sums.rate_at_lead == x->sums.rate && x->pull.node == x->plan.node_id &&
+               (x->sums.rate == 0 || follow_is_ripe(m, &x->pull));
     }
     if (x->sums.rate_at_lead * 3 < x->sums.rate * 2) {
         return unchanged_ms(m, x) < wait_ms(m, x);
