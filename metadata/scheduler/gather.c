@@ -414,6 +414,9 @@ static void revise_plan(struct meta_sched *m, struct arena *a)
     if (sched_may_balance(s) && place_has_settled(m)) {
         spill_decide(m);
     }
+    if (place_has_settled(m)) {
+        spill_spare_metadata_leader(m);
+    }
 }
 
 static void assign_shard(struct meta_sched *m, struct sched_shard *ss)

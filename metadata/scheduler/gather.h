@@ -62,5 +62,7 @@ void gather_move(struct meta_sched *m, struct lead_state *x, uint64_t node_id, c
 
 /* spill.c */
 void spill_decide(struct meta_sched *m);
+/* While balancing is off, it only ends a sparing that has lost its reason. */
+void spill_spare_metadata_leader(struct meta_sched *m);
 
 #endif

@@ -249,7 +249,7 @@ static struct others measure_others(struct meta_sched *m)
                : (struct others){all.count, all.busy_us / all.count, all.led_us / all.count};
 }
 
-static void spare_metadata_leader(struct meta_sched *m)
+void spill_spare_metadata_leader(struct meta_sched *m)
 {
     uint64_t self = m->server->options.node_id, follow_ms = m->server->options.follow_ms;
     Sherd__V1__LeadDesc *cluster = &m->leads->plan;
@@ -262,6 +262,9 @@ static void spare_metadata_leader(struct meta_sched *m)
     }
     if (!has_spilled || others.count == 0 || cluster->spared_node != self) {
         cluster->spared_node = 0;
+    }
+    if (!sched_may_balance(m->server)) {
+        return;
     }
     bool is_spared = cluster->spared_node != 0;
     bool is_needed = others.busy_us >= LOAD_FULL_US && 2 * own->busy_us < others.busy_us;
@@ -301,5 +304,4 @@ void spill_decide(struct meta_sched *m)
             relieve(m, node_id);
         }
     }
-    spare_metadata_leader(m);
 }
