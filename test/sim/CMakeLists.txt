@@ -120,7 +120,10 @@ if(SHERD_RUNS_CI)
   sherd_add_test(work_budget COMMAND ${SHERD_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/work_budget.py ${CMAKE_BINARY_DIR}
     NEEDS work_counter TIMEOUT 300 LABELS sim)
 endif()
+target_include_directories(spill_sim PRIVATE ${replication_dir})
+target_link_libraries(spill_sim PRIVATE PkgConfig::RAFT)
 sherd_add_test(spill_sim COMMAND spill_sim start 9 1 NEEDS spill_sim TIMEOUT 300 LABELS sim)
+sherd_add_test(spill_sim_pause COMMAND spill_sim pause 6 1 NEEDS spill_sim TIMEOUT 300 LABELS sim)
 sherd_add_test(large_cluster COMMAND large_cluster NEEDS large_cluster TIMEOUT 120 LABELS sim)
 sherd_add_test(timestamp_relays COMMAND timestamp_relays NEEDS timestamp_relays TIMEOUT 120 LABELS sim)
 

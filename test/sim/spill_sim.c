@@ -8,6 +8,11 @@
  * It fails unless the rate reaches 90 % of its best within two minutes, and nothing moves afterwards. Growing
  * may lower the rate by a tenth for at most 15 s. The scheduler has its default delays.
  *
+ * Two further schedules begin like `start`, and check one thing each:
+ *
+ *   spill_sim pause NODES SEED   the spill of co-located tables outlasts a pause of the load
+ *   spill_sim spare NODES SEED   clients stop avoiding a former metadata leader, also while balancing is off
+ *
  * The clients are those of test/bench/machines.py: a group at each node that /lead names. Most requests read
  * single rows of unequally popular shards. The others are transactions that cannot be run again.
  */
@@ -17,6 +22,7 @@
 
 #include "base/log.h"
 #include "base/scoped.h"
+#include "group_impl.h"
 #include "metadata/by_hand.h"
 #include "metadata/lead.h"
 
@@ -32,7 +38,7 @@ static struct client {
     struct scale_client sql;
     bool is_extra; /* It runs only while its node has all clients. */
 } clients[NODES_MAX][2 * GROUP];
-static bool ignores_lead;
+static bool ignores_lead, has_buckets, is_paused;
 static uint32_t database_id;
 static size_t node_count; /* that have started */
 static uint64_t done, changes;
@@ -47,9 +53,16 @@ static void make_tables(struct fiber *f, void *arg)
     database_id = (uint32_t)c.number;
     for (int i = 0; i < TABLES; i++) {
         SCOPED_ARENA(a);
-        scale_must(scale_sql(f, &c, "CREATE TABLE t%d (id int PRIMARY KEY, v uuid)", i), "CREATE");
+        const char *with =
+            i == 0 ? "WITH (sharding = 'hash', shards = 18)" : "WITH (colocate_with = 't0')";
+        scale_must(scale_sql(f, &c, "CREATE TABLE t%d (id int PRIMARY KEY, v uuid) %s", i,
+                             has_buckets ? with : ""),
+                   "CREATE");
         scale_must(scale_sql(f, &c, "INSERT INTO t%d SELECT generate_series(0, %d)", i, ROWS),
                    "INSERT");
+        if (has_buckets) {
+            continue;
+        }
         scale_must(scale_sql(f, &c, "SELECT 't%d'::regclass::int8", i), "its id");
         struct slice key = meta_key_in(a, "", (uint64_t)c.number, 4);
         uint64_t shard_id = shard_map_find(c.node->meta, key)->shard_id;
@@ -111,7 +124,7 @@ static void run_client(struct fiber *f, void *arg)
         bool is_wanted = ignores_lead ? !c->is_extra
                                       : lead_prefers(lead, c->sql.node->id) &&
                                             !(c->is_extra && lead.has_spilled);
-        if (!is_wanted) {
+        if (!is_wanted || is_paused) {
             scale_must(fiber_sleep(f, 2 * SCALE_SECOND), "sleep");
             continue;
         }
@@ -139,7 +152,7 @@ static void start_clients(size_t nodes)
 
 /* ---- watching ---- */
 
-/* The sum of the leaders' terms and epochs rises with every move. */
+/* The sum of the replicas' ids and of the leaders' terms and epochs rises with every move. */
 static void look(struct fiber *f, void *arg)
 {
     (void)f;
@@ -149,6 +162,7 @@ static void look(struct fiber *f, void *arg)
     leaders[n->id - 1] = 0;
     for (size_t i = scale_replicas(n, a, &all); i-- > 0;) {
         leaders[n->id - 1] += all[i]->role == GROUP_LEADER_READY;
+        changes += all[i]->replica_id;
         changes += all[i]->role == GROUP_LEADER_READY ? all[i]->term + all[i]->epoch : 0;
     }
 }
@@ -218,14 +232,60 @@ static void judge(const struct step *steps, double before)
     }
 }
 
+/* The trial must have ended while there was load. Otherwise it takes the pause for a failure. */
+static void pause_load(void)
+{
+    for (int i = 0; i < 2 * SETTLE_STEPS; i++) {
+        is_paused = i >= SETTLE_STEPS;
+        (void)run_step(i);
+        if (is_paused && !lead_of_database(scale.nodes[0].meta, database_id).has_spilled) {
+            scale_fail("the database is gathered during the pause");
+        }
+    }
+}
+
+static void hand_over_without_balancing(struct fiber *f, void *arg)
+{
+    const struct scale_node *n = arg;
+    scale_must(shard_balance_set(f, n->meta, true), "turning balancing off");
+    scale_must(group_transfer(f, host_find(n->host, META_GROUP_ID), 0), "the transfer");
+}
+
+static uint64_t spared_node(void)
+{
+    return lead_of_database(scale.nodes[0].meta, database_id).spared_node;
+}
+
+static void replace_spared_leader(void)
+{
+    int step = 0;
+    while (spared_node() == 0) {
+        if (step == SETTLE_STEPS) {
+            scale_fail("no node is spared");
+        }
+        (void)run_step(step++);
+    }
+    struct scale_node *leader = &scale.nodes[spared_node() - 1];
+    is_paused = true;
+    scale_run(leader, hand_over_without_balancing, leader);
+    scale_advance(FOLLOW_MS * SCALE_SECOND / 1000);
+    if (spared_node() != 0) {
+        scale_fail("clients still avoid the former metadata leader");
+    }
+}
+
 int main(int argc, char **argv)
 {
     bool grows = argc == 4 && strcmp(argv[1], "grow") == 0;
     ignores_lead = argc == 4 && strcmp(argv[1], "any") == 0;
-    bool is_known = grows || ignores_lead || (argc == 4 && strcmp(argv[1], "start") == 0);
+    has_buckets = argc == 4 && strcmp(argv[1], "pause") == 0;
+    bool spares = argc == 4 && strcmp(argv[1], "spare") == 0;
+    bool is_known = grows || ignores_lead || has_buckets || spares ||
+                    (argc == 4 && strcmp(argv[1], "start") == 0);
     size_t nodes = is_known ? strtoul(argv[2], NULL, 10) : 0;
     if (nodes < 6 || nodes > NODES_MAX) {
-        printf("usage: spill_sim start|any|grow NODES SEED, with 6 to %d nodes\n", NODES_MAX);
+        printf("usage: spill_sim start|any|grow|pause|spare NODES SEED, with 6 to %d nodes\n",
+               NODES_MAX);
         return 2;
     }
     log_set_level(getenv("VERBOSE") != NULL ? LOG_INFO : LOG_WARN);
@@ -252,9 +312,15 @@ int main(int argc, char **argv)
         scale_grow();
     }
     start_clients(nodes);
-    for (int i = 0; i < STEPS; i++) {
-        steps[i] = run_step(i);
+    if (has_buckets) {
+        pause_load();
+    } else if (spares) {
+        replace_spared_leader();
+    } else {
+        for (int i = 0; i < STEPS; i++) {
+            steps[i] = run_step(i);
+        }
+        judge(steps, grows ? before : mean_rate(steps));
     }
-    judge(steps, grows ? before : mean_rate(steps));
     _Exit(0); /* the cluster is the process's to reclaim */
 }
