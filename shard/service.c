@@ -34,7 +34,7 @@ struct at {
     uint64_t disk_ns; /* for which the fiber had waited for the disk before, if it is timed */
 };
 
-enum wanted { OUTCOMES, COMMITS, ROWS };
+enum wanted { OUTCOMES, ROWS };
 
 /* With a reference to both until leave(). */
 static struct status *enter(struct fiber *f, struct shard_server *s, uint64_t shard_id,
@@ -314,9 +314,13 @@ static struct status *prepare(struct fiber *f, struct rpc_context *ctx, const vo
     const Sherd__V1__PrepareRequest *q = request;
     Sherd__V1__OutcomeReply *r = outcome(ctx, out_reply);
     struct at at;
-    TRY(enter(f, s, q->shard_id, COMMITS, &at));
+    TRY(enter(f, s, q->shard_id, OUTCOMES, &at));
+    struct status *st = part_enter_to_prepare(f, at.part, q);
+    if (st != NULL) {
+        return leave(&at, st);
+    }
     metric_add(s->m_commits, 1);
-    struct status *st = explain(ctx, at.part, q->txn, r, part_prepare(f, at.part, q, is_one, r));
+    st = explain(ctx, at.part, q->txn, r, part_prepare(f, at.part, q, is_one, r));
     return answered(is_one ? FP_SHARD_COMMIT : FP_SHARD_PREPARE, leave(&at, st));
 }
 

@@ -903,6 +903,17 @@ static struct status *prepare_masked(struct fiber *f, struct part *p,
     return st;
 }
 
+struct status *part_enter_to_prepare(struct fiber *f, struct part *p,
+                                     const Sherd__V1__PrepareRequest *req)
+{
+    struct work *w = p->is_frozen && !p->is_dead ? part_find_by_id(p, txn_id_from(req->txn)) : NULL;
+    if (w != NULL && w->state == WORK_PREPARED && req->attempt > w->attempt) {
+        part_drop(p, w);
+        return NULL;
+    }
+    return part_enter(f, p);
+}
+
 struct status *part_prepare(struct fiber *f, struct part *p, const Sherd__V1__PrepareRequest *req,
                             bool is_one, Sherd__V1__OutcomeReply *reply)
 {

@@ -289,6 +289,10 @@ struct status *part_refresh(struct fiber *f, struct part *p, const Sherd__V1__Re
                             Sherd__V1__OutcomeReply *reply) STATUS_MUST_CHECK;
 struct status *part_validate(struct fiber *f, struct part *p, const Sherd__V1__ValidateRequest *req,
                              Sherd__V1__OutcomeReply *reply) STATUS_MUST_CHECK;
+/* part_enter(), except that a further attempt does not wait for a split, which may be waiting for the earlier
+ * attempt. It will be answered with Never. */
+struct status *part_enter_to_prepare(struct fiber *f, struct part *p,
+                                     const Sherd__V1__PrepareRequest *req) STATUS_MUST_CHECK;
 struct status *part_prepare(struct fiber *f, struct part *p, const Sherd__V1__PrepareRequest *req,
                             bool is_one, Sherd__V1__OutcomeReply *reply) STATUS_MUST_CHECK;
 struct status *part_query(struct fiber *f, struct part *p, const Sherd__V1__QueryRequest *req,

@@ -631,6 +631,26 @@ static void second_attempt_in_a_circle(void)
           "only the second has committed");
 }
 
+/* The split waits for the transaction, which is prepared at a and refused at c. */
+static void second_attempt_during_a_split(void)
+{
+    struct client reader;
+    struct question commit = {&trial.one, "COMMIT", NULL};
+    connect_to(&reader, NODES);
+    lead_on(NODES, trial.shards[2]);
+    expect(&trial.one, "BEGIN ISOLATION LEVEL SERIALIZABLE", "");
+    expect(&trial.one, "UPDATE a SET v = 1 WHERE id = 1; UPDATE c SET v = 1 WHERE id = 1", "");
+    sim_net_latency(world.cluster.net, HOME, NODES, UINT64_C(80) * ONE_WAY_US);
+    cluster_spawn(trial.one.node, send_question, &commit);
+    pass_ms(80);
+    expect(&reader, "BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT v FROM c WHERE id = 1", "0");
+    uint64_t began_ns = now();
+    split_at('a', 1);
+    check(now() - began_ns < 3 * SECOND, "the split does not wait for its deadline");
+    pass_ms(5000);
+    check(commit.answer != NULL && commit.answer[0] == '\0', "the transaction is replayed");
+}
+
 static void row_lock_lost_in_a_crash(void)
 {
     expect(&trial.one, "BEGIN ISOLATION LEVEL READ COMMITTED", "");
@@ -938,6 +958,7 @@ static const struct scenario scenarios[] = {
     CASE(rewrite_in_shared_buckets),
     CASE(write_lock_among_many_keys),
     CASE(second_attempt_in_a_circle),
+    CASE(second_attempt_during_a_split),
     CASE(late_write_to_a_bucket),
     CASE(lookup_in_a_split_bucket),
     CASE(branch_of_a_branch),
