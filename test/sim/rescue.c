@@ -28,6 +28,7 @@ static struct {
     uint64_t lost[CLUSTER_NODES_MAX];
     size_t lost_count;
     bool is_rescued; /* false if every group has kept its majority */
+    bool had_streams; /* The upgrade that brings them may be finished after the rescue. */
     bool has_hole; /* a shard is listed without a copy */
     bool is_done;
 } run;
@@ -211,8 +212,7 @@ static void write_again(struct fiber *f, struct cluster_node *n, void *arg)
         cluster_fail(n->cluster, "timestamps go back after a rescue");
     }
     must(meta_refresh(f, n->meta), "a refresh");
-    if (run.is_rescued && version_has(meta_version(n->meta), FEATURE_CHANGE_STREAMS) &&
-        journals_floor(n->meta, 1) <= run.timestamp) {
+    if (run.is_rescued && run.had_streams && journals_floor(n->meta, 1) <= run.timestamp) {
         cluster_fail(n->cluster, "a stream could go on over the commits that a rescue has lost");
     }
     client_init(&c, n);
@@ -283,6 +283,7 @@ void rescue_run(void)
         }
     }
     on_first(fill, "filling a table");
+    run.had_streams = version_has(meta_version(c->nodes[1].meta), FEATURE_CHANGE_STREAMS);
     lose_nodes(c);
     restart(c, true);
     on_first(give_up_nodes, "sherd rescue");
