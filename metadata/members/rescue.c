@@ -189,6 +189,7 @@ static void jump(struct meta_batch *b, uint64_t rescues, int64_t wall_ms)
 struct forcing {
     forced_amend_fn amend; /* or NULL */
     void *ctx;
+    uint32_t known_version;
 };
 
 static void make_entry(struct meta_fsm *fsm, struct group_replica own, uint32_t wanted,
@@ -209,8 +210,10 @@ static void make_entry(struct meta_fsm *fsm, struct group_replica own, uint32_t 
     members.wanted = was != NULL ? was->wanted : wanted;
     meta_batch_put(&b, slice_str(META_KEY_MEMBERS), pb_pack_in(&members, a));
     if (upgrade_version(&fsm->map) < version_of(FEATURE_RESCUE)) { /* nobody else could finish it */
-        meta_batch_put(&b, slice_str(META_KEY_VERSION),
-                       slice_str(arena_printf(a, "%u", version_of(FEATURE_RESCUE))));
+        /* An upgrade may be in the log and not in the state, and must not be undone. */
+        uint32_t least = version_of(FEATURE_RESCUE);
+        uint32_t version = force->known_version > least ? force->known_version : least;
+        meta_batch_put(&b, slice_str(META_KEY_VERSION), slice_str(arena_printf(a, "%u", version)));
     }
     Sherd__V1__RescuedShard loss = SHERD__V1__RESCUED_SHARD__INIT;
     loss.shard_id = META_GROUP_ID;
@@ -294,16 +297,17 @@ static struct status *rescue_alone(struct fiber *f, struct group_host_options no
 }
 
 struct status *rescue_metadata(struct fiber *f, struct group_host_options node, bool force,
-                               struct rescue_copy *out)
+                               uint32_t known_version, struct rescue_copy *out)
 {
-    return rescue_alone(f, node, force ? &(struct forcing){0} : NULL, out);
+    return rescue_alone(f, node, force ? &(struct forcing){.known_version = known_version} : NULL,
+                        out);
 }
 
 struct status *rescue_force_with(struct fiber *f, struct group_host_options node,
                                  forced_amend_fn amend, void *ctx)
 {
     struct rescue_copy copy;
-    return rescue_alone(f, node, &(struct forcing){amend, ctx}, &copy);
+    return rescue_alone(f, node, &(struct forcing){.amend = amend, .ctx = ctx}, &copy);
 }
 
 /* ---- the shards ---- */
