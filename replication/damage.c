@@ -17,6 +17,7 @@
 #include "base/store/holes.h"
 #include "replication/damage.h"
 #include "replication/homes.h"
+#include "stall.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -40,6 +41,8 @@ static void lose_state(struct group *g)
     g->fsm->lacks_state = true;
     g->damage.session = loop_random(g->host->loop) | SESSION_OWN_BITS;
     g->damage.applied_index = g->applied_index;
+    g->damage.led_term = group_is_leader(g) ? g->raft.current_term : 0;
+    g->damage.leads_until_ns = 0;
     if (g->state != GROUP_RUNNING) {
         return;
     }
@@ -165,17 +168,60 @@ void damage_state_wanted(struct group *g, uint64_t node_id, const struct wire_me
     }
 }
 
+/* Of the voters other than the leader. */
+static unsigned count_with_whole_log(const struct raft *r)
+{
+    unsigned count = 0;
+    for (unsigned i = 0; i < r->configuration.n; i++) {
+        const struct raft_server *s = &r->configuration.servers[i];
+        count += s->id != r->id && s->role == RAFT_VOTER &&
+                 r->leader_state.progress[i].match_index == raft_log_last(r);
+    }
+    return count;
+}
+
+/* One that was elected without its state gives the others half an election timeout to get its log. */
+static bool is_passing_on_log(struct group *g)
+{
+    uint64_t now_ns = loop_now_ns(g->host->loop);
+    if (g->damage.led_term != g->raft.current_term) {
+        g->damage.led_term = g->raft.current_term;
+        g->damage.leads_until_ns = now_ns + ms_to_ns(g->host->opt.election_ms / 2);
+    }
+    return now_ns < g->damage.leads_until_ns &&
+           count_with_whole_log(&g->raft) + 1 < raft_voter_count(&g->raft);
+}
+
+/* The follower that waits for a snapshot may have the only intact rows, and cannot supply them until it has
+ * caught up. Another voter's log may reach further back. That one may lack its state, and then takes no transfer. */
+static void let_another_log_try(struct group *g)
+{
+    enum { ELECTIONS_IN_VAIN = 5 };
+    uint64_t now_ns = loop_now_ns(g->host->loop);
+    uint64_t *since_ns = &g->damage.withholding_ns;
+    if (list_is_empty(&g->gets) || !group_is_leader(g) || !damage_has_hole(g)) {
+        *since_ns = 0;
+    } else if (*since_ns == 0) {
+        *since_ns = now_ns;
+    } else if (now_ns - *since_ns > ELECTIONS_IN_VAIN * ms_to_ns(g->host->opt.election_ms) &&
+               count_with_whole_log(&g->raft) > 0) {
+        *since_ns = 0;
+        stall_step_down(g);
+    }
+}
+
 void damage_tick_group(struct group *g)
 {
     const struct raft *r = &g->raft;
     if (!list_is_empty(&g->gets)) { /* The hole that has held a snapshot back may have closed. */
         host_schedule(g->host, g);
     }
+    let_another_log_try(g);
     if (!g->fsm->lacks_state) {
         return;
     }
     if (group_is_leader(g)) { /* It was needed for its log, which the transfer passes on. */
-        (void)membership_begin_transfer(g);
+        (void)(is_passing_on_log(g) || membership_begin_transfer(g));
     } else if (group_leader_node(g) != 0) {
         struct wire_message m = {.kind = WIRE_INSTALL_ACK, .group = g->id, .from = g->replica_id};
         m.to = r->follower_state.current_leader.id;

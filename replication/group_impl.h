@@ -226,6 +226,9 @@ struct group {
         uint64_t session;       /* of the snapshot that it asks for; 0 unless it lacks its state */
         uint64_t applied_index; /* when it lost that */
         uint64_t exact_index, exact_term;
+        uint64_t led_term, leads_until_ns; /* while it lacks its state */
+        uint64_t
+            withholding_ns; /* since when a follower waits for a snapshot behind a hole; or 0 */
     } damage;
 
     /* role */
