@@ -2,26 +2,27 @@
  * One replica: the state machine of its group, and the part of the term while it leads. The group
  * tells what has happened; whoever must wait does so on a fiber of its own.
  */
-#include "read/ahead.h"
-#include "read/leases.h"
 #include "base/buggify.h"
 #include "base/check.h"
 #include "base/log.h"
 #include "base/scoped.h"
-#include "storage/checksum.h"
+#include "base/store/holes.h"
 #include "loops_impl.h"
 #include "participant/kept.h"
 #include "placement/drain.h"
 #include "placement/map_sync.h"
 #include "placement/merge.h"
-#include "storage/patch.h"
-#include "storage/quarantine.h"
-#include "base/store/holes.h"
-#include "replication/damage.h"
-#include "replication/pace.h"
-#include "replication/space.h"
 #include "placement/report.h"
 #include "placement/split_origin.h"
+#include "read/ahead.h"
+#include "read/leases.h"
+#include "replication/damage.h"
+#include "replication/homes.h"
+#include "replication/pace.h"
+#include "replication/space.h"
+#include "storage/checksum.h"
+#include "storage/patch.h"
+#include "storage/quarantine.h"
 
 #define OPEN_WAVE 128u /* groups whose logs are read, and written, in one job of the log writer */
 
@@ -102,6 +103,25 @@ static void env_tidy(void *ctx)
 
 /* ---- the state machine ---- */
 
+/* The entry that is being applied writes all records of the new group, so a hole over them hides nothing. */
+static struct status *clear_for_right(struct replica *r, uint64_t group_id)
+{
+    uint8_t start[1 + sizeof(group_id)] = {'g'};
+    uint8_t end[sizeof(start)] = {'g'};
+    set_u64(start + 1, group_id);
+    set_u64(end + 1, group_id + 1);
+    struct store *store = r->state->store;
+    if (!store_has_hole(store, slice_make(start, sizeof(start)), slice_make(end, sizeof(end))) ||
+        group_home(r->server->o.host, group_id) != GROUP_NO_HOME) {
+        return NULL;
+    }
+    struct store_batch *none = store_batch_create(store);
+    struct status *st =
+        store_patch(store, slice_make(start, sizeof(start)), slice_make(end, sizeof(end)), none);
+    store_batch_destroy(none);
+    return st;
+}
+
 static void take_right(void *ctx, uint64_t group_id, struct slice desc)
 {
     struct replica *r = ctx;
@@ -134,6 +154,10 @@ static void fsm_apply(struct group_fsm *fsm, const struct group_entry *entries, 
         }
         if (r->rights.prev != last_right) {
             split_origin_put(r->state, r->server->o.node_id, batch);
+        }
+        if (r->rights.prev != last_right && fsm->failed == NULL) {
+            fsm->failed =
+                clear_for_right(r, LIST_ITEM(r->rights.prev, struct right_half, link)->group_id);
         }
         if (fsm->failed == NULL) {
             fsm->failed = checksum_after_entry(r, &entries[i], batch);
