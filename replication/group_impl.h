@@ -227,8 +227,8 @@ struct group {
         uint64_t applied_index; /* when it lost that */
         uint64_t exact_index, exact_term;
         uint64_t led_term, leads_until_ns; /* while it lacks its state */
-        uint64_t
-            withholding_ns; /* since when a follower waits for a snapshot behind a hole; or 0 */
+        /* Since when a follower has waited for a snapshot that a hole holds back, or 0. */
+        uint64_t withholding_ns;
     } damage;
 
     /* role */
