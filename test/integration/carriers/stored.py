@@ -12,7 +12,7 @@ import tempfile
 from google.protobuf import descriptor_pb2, descriptor_pool, message_factory
 
 from nodes.test_damage import admin
-from nodes.test_replica_check import Database as LevelDB
+from state_store import Database as LevelDB
 from server import await_that, expect
 from site_commands import PATIENCE_S
 

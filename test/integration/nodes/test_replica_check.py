@@ -1,7 +1,6 @@
 #!/usr/bin/python3
 """Wrong rows are planted in replicas. The cluster finds them, and rebuilds the replicas while clients write."""
 import contextlib
-import ctypes
 import glob
 import json
 import os
@@ -13,44 +12,11 @@ import psycopg2
 from cluster import query
 from server import await_that, expect, expect_text
 from servers import Servers
+from state_store import Database
 from nodes.test_rescue import run
 
 SHARD = 3
 RIGHT = b"right-700-"
-
-
-class Database:
-    """A LevelDB database, opened with Debian's unchanged library."""
-
-    def __init__(self, path):
-        self.library = ctypes.CDLL("libleveldb.so")
-        self.error = ctypes.c_char_p()
-        self.db = self.call("open", self.call("options_create"), path.encode(), ctypes.byref(self.error))
-
-    def call(self, name, *args, returns=ctypes.c_void_p):
-        function = getattr(self.library, "leveldb_" + name)
-        function.restype = returns
-        result = function(*args)
-        expect(self.error.value is None, f"LevelDB: {self.error.value}")
-        return ctypes.c_void_p(result) if returns is ctypes.c_void_p else result
-
-    def items(self):
-        iterator, length = self.call("create_iterator", self.db, self.call("readoptions_create")), ctypes.c_size_t()
-        found = []
-        self.call("iter_seek_to_first", iterator)
-        while self.call("iter_valid", iterator, returns=ctypes.c_uint8):
-            found.append([ctypes.string_at(self.call(part, iterator, ctypes.byref(length)), length.value)
-                          for part in ("iter_key", "iter_value")])
-            self.call("iter_next", iterator)
-        self.call("iter_destroy", iterator)
-        return found
-
-    def put(self, key, value):
-        self.call("put", self.db, self.call("writeoptions_create"), key, ctypes.c_size_t(len(key)), value,
-                  ctypes.c_size_t(len(value)), ctypes.byref(self.error))
-
-    def close(self):
-        self.call("close", self.db)
 
 
 def plant(server, old, new):

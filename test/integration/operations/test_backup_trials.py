@@ -15,7 +15,8 @@ from peer import call, encode
 from server import Server, await_that, expect, expect_text
 from site_commands import PATIENCE_S, Load, Site, failure, run_chosen, same, site
 from nodes.test_disk_faults import Disk, why_no_disks
-from nodes.test_replica_check import Database, plant
+from nodes.test_replica_check import plant
+from state_store import Database
 from operations.test_check_catalog import META_TXN
 from schema.test_schema_dump import SCHEMA, load
 

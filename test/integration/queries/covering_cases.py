@@ -12,7 +12,7 @@ import tempfile
 import psycopg2
 
 from cluster import BIN, query
-from nodes.test_replica_check import Database
+from state_store import Database
 from server import Server, expect, run_cases
 
 IS_LONG = "--long" in sys.argv
