@@ -1,5 +1,6 @@
 cmake_minimum_required(VERSION 3.25)
-project(sherd VERSION 0.11.0 LANGUAGES C CXX)
+project(sherd VERSION 1.0.0 LANGUAGES C CXX)
+set(SHERD_VERSION ${PROJECT_VERSION}-rc.1)
 
 list(APPEND CMAKE_MODULE_PATH ${CMAKE_SOURCE_DIR}/cmake)
 include(sherd)

@@ -15,5 +15,5 @@ set_source_files_properties(${BASE_CXX_SOURCES} PROPERTIES COMPILE_OPTIONS
 
 set(release ${CMAKE_CURRENT_BINARY_DIR}/release.c)
 add_custom_target(sherd_release BYPRODUCTS ${release} VERBATIM COMMAND ${CMAKE_COMMAND} -DSOURCE=${CMAKE_SOURCE_DIR}
-  -DVERSION=${PROJECT_VERSION} -DOUTPUT=${release} -P ${CMAKE_SOURCE_DIR}/cmake/release.cmake)
+  -DVERSION=${SHERD_VERSION} -DOUTPUT=${release} -P ${CMAKE_SOURCE_DIR}/cmake/release.cmake)
 target_sources(sherd_base PRIVATE ${release})

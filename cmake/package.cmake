@@ -2,6 +2,8 @@
 include(GNUInstallDirs)
 set(made ${CMAKE_BINARY_DIR}/share)
 set(package ${CMAKE_SOURCE_DIR}/config/package)
+# For dpkg and pkg-config, 1.0.0~rc.1 is older than 1.0.0, and 1.0.0-rc.1 would be newer.
+string(REPLACE - ~ SHERD_PACKAGE_VERSION ${SHERD_VERSION})
 
 add_custom_command(OUTPUT ${made}/sherd.1 ${made}/sherdd.1 ${made}/sherd.bash ${made}/sherdd.bash ${made}/_sherd ${made}/_sherdd
   COMMAND ${CMAKE_SOURCE_DIR}/scripts/manuals.py ${CMAKE_RUNTIME_OUTPUT_DIRECTORY} ${made}
@@ -72,6 +74,7 @@ install(DIRECTORY api/proto/sherd DESTINATION ${CMAKE_INSTALL_DATADIR}/sherd/pro
 install(FILES ${made}/sherd.pc DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig COMPONENT dev)
 
 set(CPACK_GENERATOR DEB)
+set(CPACK_PACKAGE_VERSION ${SHERD_PACKAGE_VERSION})
 set(CPACK_PACKAGE_CONTACT "The sherd maintainers")
 set(CPACK_PACKAGE_DESCRIPTION_SUMMARY "distributed SQL database that speaks PostgreSQL's protocol")
 set(CPACK_PACKAGE_DIRECTORY ${CMAKE_BINARY_DIR}/packages)
@@ -94,5 +97,5 @@ set(CPACK_DEBIAN_LIBRARY_PACKAGE_NAME libsherd0)
 set(CPACK_DEBIAN_LIBRARY_DESCRIPTION "The shared library of the C SDK.")
 set(CPACK_DEBIAN_DEV_PACKAGE_NAME libsherd-dev)
 set(CPACK_DEBIAN_DEV_DESCRIPTION "Header, static library and .proto files of the SDK.")
-set(CPACK_DEBIAN_DEV_PACKAGE_DEPENDS "libsherd0 (= ${PROJECT_VERSION})")
+set(CPACK_DEBIAN_DEV_PACKAGE_DEPENDS "libsherd0 (= ${SHERD_PACKAGE_VERSION})")
 include(CPack)

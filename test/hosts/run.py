@@ -622,8 +622,8 @@ class Care(Life):
         """From copied binaries to packages; the same restart brings the settings for backups."""
         newest = max(glob.glob(f"{BIN}/../packages/sherd-server_*.deb"), key=os.path.getmtime)
         os.chown(self.hosts.shared, self.UID, -1)
-        self.variables.update(sherd_version=os.path.basename(newest).split("_")[1], sherd_backup_keys=["ab" * 32, "cd" * 32],
-                              sherd_settings={"backup": {"directories": ["/mnt/shared"]}})
+        self.variables.update(sherd_version=os.path.basename(newest).split("_")[1].replace("~", "-"),
+                              sherd_backup_keys=["ab" * 32, "cd" * 32], sherd_settings={"backup": {"directories": ["/mnt/shared"]}})
         self.playbook("deploy.yaml", "--skip-tags", "firewall,certificates")
         for h in self.hosts.hosts.values():
             found = h.ssh("sudo readlink /proc/$(systemctl show sherd -p MainPID --value)/exe; command -v sherd")

@@ -118,7 +118,7 @@ def uses_own_spatial_libraries(c, folder):
 
 def installed(to):
     sh(to, 'cmake --install "$BUILD" --prefix "$PWD"')
-    version = sh(to, "pkg-config --modversion sherd")
+    version = sh(to, "pkg-config --modversion sherd").replace("~", "-")
     pathlib.Path(to, "p.c").write_text(PROGRAM)
     expect(sh(to, "cc p.c $(pkg-config --cflags --libs sherd); ./a.out") == version, "the shared library")
     expect(sh(to, "rm lib/*.so*; cc p.c $(pkg-config --static --cflags --libs sherd); ./a.out") == version, "the static one")
@@ -147,6 +147,9 @@ def packages(to):
     for name, path in (("sherd-server", "sherd.service"), ("sherd-client", "usr/bin/sherd"), ("libsherd0", "libsherd.so.0"),
                        ("libsherd-dev", "sherd.h")):
         expect(path in sh(to, f"dpkg-deb --contents {name}_*.deb"), f"{name} lacks {path}")
+    version = sh(to, '"$BUILD/bin/sherdd" --version').split()[1]
+    if "-" in version:  # apt must take the release for an upgrade of its candidate.
+        sh(to, f'dpkg --compare-versions "$(dpkg-deb --field sherd-server_*.deb Version)" lt {version.partition("-")[0]}')
     needs = sh(to, "dpkg-deb --field sherd-server_*.deb Depends")
     expect("libssl3" in needs, "the server does not use the system's OpenSSL")
     expect(not re.search("libraft|libpg-query|libicu|libstemmer|libleveldb|libboost", needs), f"a pinned library is not linked in: {needs}")

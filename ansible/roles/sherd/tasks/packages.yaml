@@ -3,12 +3,12 @@
   ansible.builtin.debug:
     msg: "The packages of sherd {{ sherd_version }} would be installed."
   changed_when: true
-  when: ansible_check_mode and ('sherd-server=' ~ sherd_version) not in sherd_installed
+  when: ansible_check_mode and ('sherd-server=' ~ sherd_package_version) not in sherd_installed
   register: sherd_new_packages
 
 - name: Install the packages from the host's repositories
   ansible.builtin.apt:
-    name: ["sherd-server={{ sherd_version }}", "sherd-client={{ sherd_version }}"]
+    name: ["sherd-server={{ sherd_package_version }}", "sherd-client={{ sherd_package_version }}"]
     allow_downgrade: true
     install_recommends: false
     update_cache: true

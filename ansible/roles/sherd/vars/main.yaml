@@ -46,7 +46,8 @@ sherd_node_cert_files: [ca.crt, "node.{{ sherd_node }}.crt", "node.{{ sherd_node
 # Between packages and binaries, the command is not always where the inventory says.
 sherd_path: "{{ sherd_bin_dir }}:/usr/local/bin:/usr/bin:/bin"
 sherd_architecture: "{{ ansible_facts.architecture | default('') | replace('x86_64', 'amd64') | replace('aarch64', 'arm64') }}"
-sherd_package_suffix: "{{ sherd_version }}_{{ sherd_architecture }}.deb"
+sherd_package_version: "{{ sherd_version | replace('-rc.', '~rc.') }}"
+sherd_package_suffix: "{{ sherd_package_version }}_{{ sherd_architecture }}.deb"
 sherd_installed: "{{ sherd_dpkg.stdout_lines | select('match', 'installed ') | join(' ') | replace(',', ' ') | split }}"
 sherd_wanted_packages: "{{ ([] if sherd_version or sherd_tarball else sherd_packages + sherd_other_packages[ansible_facts.distribution_major_version])
   + ['ca-certificates', 'tzdata'] + (['nftables'] if sherd_firewall | bool else []) }}"
