@@ -775,7 +775,7 @@ def small_newcomer(stack):
         query(db, "INSERT INTO t (v) SELECT gen_random_bytes(1000) FROM generate_series(1, 1000)")
     query(db, "VACUUM FULL t")
     disk = Disk(stack.enter_context(tempfile.TemporaryDirectory(prefix="sherd-test-")), size_mb=55)
-    stack.callback(disk.unmount)
+    stack.callback(disk.destroy)
     c.join(4, {"storage.data_dir": f"{disk.path}/data"})
     c.kill(3)
     removal = stack.enter_context(subprocess.Popen([SHERD, "node", "remove", "3", "--force", "-p", str(c[1].ports["grpc"])],
