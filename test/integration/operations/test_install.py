@@ -20,7 +20,7 @@ IS_DEBIAN_12 = os.confstr("CS_GNU_LIBC_VERSION") == "glibc 2.36"
 HYPOT_DIGEST = """import ctypes as c; f = c.CDLL(None).hypot; f.restype, f.argtypes = c.c_double, [c.c_double] * 2
 print(hash(tuple(f(i * 7.37, 2e6 / i) for i in range(1, 9999))))"""
 WITH_FIXTURE = """
-import os, pathlib, psycopg2, pytest, signal, socket, sherd_temporary
+import concurrent.futures, os, pathlib, psycopg2, pytest, signal, socket, sherd_temporary
 
 pytest_plugins = ["sherd_temporary.fixtures"]
 
@@ -53,6 +53,18 @@ def test_bad_end(monkeypatch, tmp_path, sent, told):
     with pytest.raises(RuntimeError, match=told), sherd_temporary.start() as other:
         other._process.send_signal(sent)
         os.waitid(os.P_PID, other._process.pid, os.WEXITED | os.WSTOPPED | os.WNOWAIT)
+
+def test_crash_without_sigchld(monkeypatch, tmp_path, request):
+    monkeypatch.setenv("TMPDIR", str(tmp_path))
+    request.addfinalizer(lambda: signal.signal(signal.SIGCHLD, signal.SIG_DFL))
+    signal.signal(signal.SIGCHLD, signal.SIG_IGN)
+    with pytest.raises(RuntimeError, match="unknown status"), sherd_temporary.start() as other:
+        other._process.kill()
+        other._process.wait()
+
+def test_threads_stop_it_together(sherd):
+    with concurrent.futures.ThreadPoolExecutor(4) as pool:
+        list(pool.map(sherd_temporary.Database.stop, [sherd] * 4))
 
 def test_interrupted_start(monkeypatch):
     def interrupt(*_):
@@ -212,11 +224,10 @@ def old_glibc(to):
     adapt = "import glibc, pathlib, sys; glibc.adapt(*map(pathlib.Path, sys.argv[1:]))"
     said = sh(to, f'! PYTHONPATH={ROOT}/scripts /usr/bin/python3 -Bc "{adapt}" . "$BUILD/lib/libsherd-glibc.so" 2>&1')
     expect("libnew.so needs epoll_pwait2@GLIBC_2.35" in said, said)
-    # The fallback's hypot() must give this system's results, even beside a C library that gives others.
-    pathlib.Path(to, "other.map").write_text("GLIBC_2.35 { hypot; };")
-    sh(to, "echo 'double hypot(double x, double y) { return x; }' | cc -shared -fPIC -xc - -Wl,--version-script=other.map -o other.so")
+    # The fallback's hypot() must give this system's results, even where it does not find this system's function.
+    sh(to, "echo 'void *dlvsym(void) { return 0; }' | cc -shared -fPIC -xc - -o blind.so")
     digest = f'/usr/bin/python3 -c "{HYPOT_DIGEST}"'
-    expect(sh(to, digest) == sh(to, f'LD_PRELOAD="$BUILD/lib/libsherd-glibc.so:./other.so" {digest}'), "hypot() gives other bits")
+    expect(sh(to, digest) == sh(to, f'LD_PRELOAD="$BUILD/lib/libsherd-glibc.so:./blind.so" {digest}'), "hypot() gives other bits")
     if subprocess.run(["unshare", "--mount", "--net", "--pid", "true"], capture_output=True).returncode != 0:
         return "skipped: namespaces need root"
     if not conda.is_installed("glibc") and os.environ.get("CI") != "true":

@@ -8,9 +8,11 @@ import json
 import os
 import pathlib
 import selectors
+import signal
 import subprocess
 import sys
 import tempfile
+import threading
 import urllib.parse
 from collections.abc import Mapping
 from typing import IO
@@ -35,18 +37,22 @@ class Database:
         given = os.environ.get("SHERDD_SQL_PASSWORD", "")
         self.password = given if given and not given.startswith("SCRAM-SHA-256$") else None  # A verifier cannot log in.
         self.url = url.replace("@", f":{urllib.parse.quote(os.fsencode(given), safe='')}@", 1) if self.password else url
-        self._process, self._log = process, log
+        self._process, self._log, self._stopping = process, log, threading.Lock()
 
     def stop(self) -> None:
         """Ends the server, which deletes its data, and copies its messages to the standard error.
 
         Raises RuntimeError if the server has crashed, or had to be killed. Further calls do nothing.
         """
-        if self._log.closed:
-            return
-        messages = _end(self._process, self._log)
-        if self._process.returncode != 0:
-            raise RuntimeError(f"sherdd ended with {self._process.returncode}: {messages.strip() or 'it left no message'}")
+        with self._stopping:
+            if self._log.closed:
+                return
+            # A process that ignores SIGCHLD gets the status 0 for every child, also for one that has crashed.
+            is_status_lost = signal.getsignal(signal.SIGCHLD) == signal.SIG_IGN and self._process.poll() is not None
+            messages = _end(self._process, self._log)
+        if is_status_lost or self._process.returncode != 0:
+            status = "an unknown status" if is_status_lost else self._process.returncode
+            raise RuntimeError(f"sherdd ended with {status}: {messages.strip() or 'it left no message'}")
         sys.stderr.write(messages)
 
     def __enter__(self) -> Database:
