@@ -161,8 +161,32 @@ static struct status *diagnose(struct node *n, int *out_missing)
     return add_cause(n, st);
 }
 
+/* A node that has not heard from the metadata group knows its peers only from its identity or its configuration. */
+static struct status *why_not_up(struct node *n)
+{
+    const struct identity *id = &n->identity;
+    int count = id->peer_count > 0 ? id->peer_count : n->config->peer_count, missing = 0;
+    SCOPED_BUF(names);
+    for (int i = 0; i < count && n->rpc != NULL; i++) {
+        uint64_t peer = id->peer_count > 0 ? id->peers[i].node_id : n->config->peers[i].node_id;
+        if (peer != id->node_id && !n->link->is_connected(n->link, peer)) {
+            buf_printf(&names, "%s%" PRIu64, missing++ > 0 ? ", " : " ", peer);
+        }
+    }
+    struct status *st =
+        status_new(UNAVAILABLE, "this node is starting and waits for the metadata group%s%s%.*s",
+                   missing > 0 ? ": cannot reach node" : "", missing > 1 ? "s" : "", (int)names.len,
+                   missing > 0 ? (const char *)names.data : "");
+    return status_hint(st, "A majority of the metadata nodes must be up, and all nodes of "
+                           "cluster.initial for the first start. If their disks are permanently "
+                           "lost, follow docs/operating/rescue.md (\"sherd help rescue\").");
+}
+
 struct status *quorum_check(struct node *n)
 {
+    if (!n->is_up) {
+        return why_not_up(n);
+    }
     int missing = 0;
     return silence_ms(n) >= LOST_AFTER_MS ? diagnose(n, &missing) : NULL;
 }
@@ -171,7 +195,10 @@ struct status *quorum_explain(struct node *n, struct status *st)
 {
     int missing = 0;
     bool is_silence = status_is(st, STATUS_TIMEOUT) || status_is(st, STATUS_UNAVAILABLE);
-    struct status *why = is_silence && n->is_up && !n->is_stopping ? diagnose(n, &missing) : NULL;
+    if (!is_silence || n->is_stopping) {
+        return st;
+    }
+    struct status *why = n->is_up ? diagnose(n, &missing) : why_not_up(n);
     if (why == NULL) {
         return st;
     }

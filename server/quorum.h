@@ -13,7 +13,7 @@
 
 /* Called after each heartbeat, answered or not. It updates the metrics and the log. */
 void quorum_watch(struct node *n);
-/* NULL unless the contact counts as lost. Otherwise it names the missing nodes and the remedy. */
+/* NULL unless the node is starting or the contact counts as lost. Otherwise it names the missing nodes and the remedy. */
 struct status *quorum_check(struct node *n) STATUS_MUST_CHECK;
 /* This node is connected to a majority of the metadata group. */
 bool quorum_is_in_reach(struct node *n);

@@ -135,7 +135,8 @@ static struct status *guard(struct fiber *f, const struct rpc_context *caller, c
                    : status_sql(DENIED, "28000", "%s needs the calling node's certificate", method);
     }
     bool is_status = strcmp(method, "/sherd.v1.Admin/ClusterStatus") == 0;
-    if (is_status) { /* This comes first because most logins need the metadata group, too. */
+    /* This comes first because most logins need the metadata group, too. */
+    if (is_status && n->is_up) {
         TRY(quorum_check(n));
     }
     if (node != 0 || (!has_tls && (is_status || !has_roles(n)))) {

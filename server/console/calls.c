@@ -6,6 +6,7 @@
 
 #include "base/release.h"
 #include "base/scoped.h"
+#include "quorum.h"
 #include "router/tokens.h"
 #include "sql/types.h"
 
@@ -109,7 +110,7 @@ static struct status *find_router(struct call *x)
     if (x->viewer.router != NULL) {
         return NULL;
     }
-    TRY(cluster_problem(x->node, x->arena));
+    TRY(quorum_check(x->node));
     return status_new(UNAVAILABLE, "this node does not have the role router");
 }
 
@@ -119,7 +120,7 @@ static struct status *call_hello(struct fiber *f, struct call *x)
     (void)f;
     struct node *n = x->node;
     const struct config *c = n->config;
-    struct status *problem = cluster_problem(n, x->arena);
+    struct status *problem = quorum_check(n);
     jw_text(x->w, "cluster", c->cluster_name);
     jw_uint(x->w, "node", console_own_id(n));
     jw_bool(x->w, "is_up", n->is_up);
@@ -239,7 +240,7 @@ static struct status *call_branches(struct fiber *f, struct call *x)
 
 static struct status *call_plan(struct fiber *f, struct call *x)
 {
-    TRY(cluster_problem(x->node, x->arena));
+    TRY(quorum_check(x->node));
     TRY(count_as(x, WORK_SQL, "statements"));
     return console_plan(f, &x->viewer, number_field(x, "node"), number_field(x, "id"),
                         (uint32_t)number_field(x, "role"), x->w);
@@ -247,7 +248,7 @@ static struct status *call_plan(struct fiber *f, struct call *x)
 
 static struct status *call_sql(struct fiber *f, struct call *x)
 {
-    TRY(cluster_problem(x->node, x->arena));
+    TRY(quorum_check(x->node));
     TRY(count_as(x, WORK_SQL, "statements"));
     x->work->token = x->token;
     x->work->run = text_field(x, "run", "");

@@ -114,33 +114,6 @@ size_t cluster_node_ids(struct node *n, struct arena *a, uint64_t **out)
     return count;
 }
 
-static struct status *why_not_up(struct node *n, struct arena *a)
-{
-    uint64_t *nodes = NULL;
-    size_t count = cluster_node_ids(n, a, &nodes), missing = 0;
-    SCOPED_BUF(names);
-    for (size_t i = 0; i < count && n->rpc != NULL; i++) {
-        if (nodes[i] != n->identity.node_id && !n->link->is_connected(n->link, nodes[i])) {
-            buf_printf(&names, "%s%" PRIu64, missing++ > 0 ? ", " : "", nodes[i]);
-        }
-    }
-    struct status *st =
-        status_new(UNAVAILABLE, "this node is starting and waits for the metadata group%s%s%.*s",
-                   missing > 0 ? ": cannot reach node" : "",
-                   missing > 1   ? "s "
-                   : missing > 0 ? " "
-                                 : "",
-                   (int)names.len, missing > 0 ? (const char *)names.data : "");
-    return status_hint(st, "A majority of the metadata nodes must be up, and all nodes of "
-                           "cluster.initial for the first start. If their disks are permanently "
-                           "lost, follow docs/operating/rescue.md (\"sherd help rescue\").");
-}
-
-struct status *cluster_problem(struct node *n, struct arena *a)
-{
-    return n->is_up ? quorum_check(n) : why_not_up(n, a);
-}
-
 struct console_answers cluster_ask(struct fiber *f, struct node *n, const uint64_t *nodes,
                                    size_t count, const Sherd__V1__NodeReportRequest *q,
                                    struct arena *a)
@@ -269,7 +242,7 @@ static bool has_majority(const status_reply *r, const Sherd__V1__ShardDesc *d)
 static struct cluster_view gather(struct fiber *f, struct node *n, struct arena *a)
 {
     struct cluster_view v = {0};
-    if (n->is_up && !status_consume(quorum_check(n))) {
+    if (!status_consume(quorum_check(n))) {
         uint64_t outer =
             fiber_set_deadline(f, loop_clock_ns(n->loop) + ms_to_ns(CONSOLE_PATIENCE_MS));
         v.is_from_leader = !status_consume(meta_status(f, n->meta, a, &v.status));
@@ -720,7 +693,7 @@ void cluster_put_view(struct fiber *f, struct node *n, bool all_shards, struct a
                       struct json_writer *w)
 {
     struct cluster_view v = gather(f, n, a);
-    struct status *problem = v.is_from_leader ? NULL : cluster_problem(n, a);
+    struct status *problem = v.is_from_leader ? NULL : quorum_check(n);
     jw_uint(w, "node", n->identity.node_id);
     jw_bool(w, "is_from_leader", v.is_from_leader);
     jw_status(w, "lost_majority", problem);

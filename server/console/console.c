@@ -66,7 +66,7 @@ bool console_is_cut_off(struct fiber *f, struct node *n)
         fiber_set_deadline(f, outer);
         n->console->has_waited = true;
     }
-    return !n->is_up || status_consume(quorum_check(n));
+    return status_consume(quorum_check(n));
 }
 
 /* ---- browsers ---- */

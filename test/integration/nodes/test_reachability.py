@@ -83,6 +83,10 @@ def lost_majority(nodes):
     nodes[1].start(60)
     await_that(lambda: "has a majority again" in read(log), "the log tells of the recovery")
     expect(survivor.metric("sherd_majority_lost") == 0, "the metric stays")
+    for n in nodes[:2]:
+        n.stop(signal.SIGKILL)
+    survivor.spawn()
+    await_that(lambda: said[1] in subprocess.run(status, capture_output=True, text=True).stderr, "a starting node names the others")
 
 
 def move_node(hosts):
