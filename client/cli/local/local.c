@@ -247,6 +247,7 @@ static struct status *write_config(const struct cluster *c, int number)
 {
     struct buf b = {0};
     buf_printf(&b, "# Written by \"sherd local\" at each start: changes are lost.\n"
+                   "# Its paths are relative, so run sherdd in this directory.\n"
                    "cluster:\n  name: local\n");
     if (number > c->founder_count) {
         int other = first_member(c, number);

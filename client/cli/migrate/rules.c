@@ -329,7 +329,8 @@ static const struct rule rules[] = {
      "their subscribers may stop.",
      "Let them name their tables, or create these tables on the subscribers too."},
     {SEVERITY_NOTE, "SELECT NULL FROM " RELATIONS " WHERE relkind = 'S' LIMIT 1",
-     "In sherd, sequences have gaps, and their values rise only within one node.",
+     "In sherd, sequences have gaps. With a CACHE above 1, or in a cluster of several regions, "
+     "their values rise only within one node.",
      "Do not use them to order rows by time."},
     {SEVERITY_NOTE, WHERE_SETTING("max_prepared_transactions", " <> '0'"),
      "The source allows PREPARE TRANSACTION, which sherd does not support.",
