@@ -610,7 +610,7 @@ def main():
             ("pgwire: an Execute of no portal", goes_on(w, b"E", b"nowhere\0\0\0\0\0", "34000")),
             ("pgwire: a Describe of what", goes_on(w, b"D", b"?\0", "08P01")),
             ("pgwire: copy data without COPY, then a query", lambda: stray_copy(w)),
-            ("pgwire: parameter 65,536", parameters(w, 65536, "42P02", "54000", "42601")),
+            ("pgwire: parameter 65,536", parameters(w, 65536, "54023")),
             ("pgwire: parameter 4,294,967,296", parameters(w, 1 << 32, "42P02", "54000", "42601")),
             ("pgwire: 65,535 parameters", lambda: bind_parameters(w)),
             ("pgwire: a NUL in a parameter", lambda: bad_parameter(w, b"a\0b", "22021")),
