@@ -141,6 +141,20 @@ static struct status *find_login(struct migration *m, bool *out_is_connected,
     return NULL;
 }
 
+/* Resumes the stream, and waits until it is connected, or *out_error says why it is not. Fails if it
+ * stops. That also ends its connection, so a stop is looked for last. */
+static struct status *await_login(struct migration *m, const char **out_error)
+{
+    bool is_connected = false;
+    TRY(stream_resume(m, &m->source));
+    do {
+        TRY(interruptible_pause(POLL_MS));
+        TRY(find_login(m, &is_connected, out_error));
+        TRY(stream_check(m, &m->source));
+    } while (!is_connected && *out_error == NULL);
+    return NULL;
+}
+
 /* The source may have got another address or password since the subscription was made, or its role
  * may lack a right that this command's has. */
 static struct status *renew_login(struct migration *m)
@@ -166,12 +180,12 @@ static struct status *renew_login(struct migration *m)
     if (m->stage == STAGE_CARRYING) {
         return NULL; /* The stream must rest until its tables are subscribed. */
     }
-    TRY(stream_resume(m, &m->source));
-    do {
-        TRY(interruptible_pause(POLL_MS));
-        TRY(stream_check(m, &m->source));
-        TRY(find_login(m, &is_connected, &error));
-    } while (!is_connected && error == NULL);
+    struct status *st = await_login(m, &error);
+    if (status_is(st, STATUS_INVALID)) {
+        status_free(st); /* follow() meets the stop again, and may have a remedy for it. */
+        return NULL;
+    }
+    TRY(st);
     if (error != NULL) {
         return status_hint(status_new(INVALID, "the stream keeps failing: %s", error),
                            "Remove the cause. If the source has another address or CA file in the "

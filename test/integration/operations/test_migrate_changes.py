@@ -636,6 +636,19 @@ def login_changes_during_a_stop(pg, cluster):
     m.run("abort")
 
 
+def stop_after_a_new_login(pg, cluster):
+    """The stream meets a new column as soon as the command has given it another login."""
+    m = source_with(pg, cluster, "locked_out", "CREATE TABLE t (id int PRIMARY KEY); CREATE ROLE locked_out LOGIN SUPERUSER")
+    Migration(pg, cluster, "locked_out", user="locked_out").run("start")
+    each(m.on_source(), "ALTER ROLE locked_out NOLOGIN",
+         "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = 'locked_out'")
+    await_that(lambda: one(m.in_cluster(), "SELECT error_code FROM sherd_subscriptions") == "28000", "the login fails")
+    query(m.on_source(), "ALTER TABLE t ADD n int; INSERT INTO t VALUES (1, 1)")
+    expect_text(m.run("verify"), "not logged in", "tables are equal")
+    same([(1, 1)], query(m.in_cluster(), "TABLE t"))
+    m.run("abort")
+
+
 def publications_of_the_user(pg, cluster):
     m = source_with(pg, cluster, "published", """CREATE TABLE t (id int PRIMARY KEY, a int, b int); INSERT INTO t VALUES (1, 1, 1);
         CREATE TABLE renamed (id int PRIMARY KEY REFERENCES t); CREATE TABLE indexed (id int NOT NULL UNIQUE);
@@ -1028,7 +1041,7 @@ def main():
     short = [deployment, other_objects, regions_and_configuration]
     long = [rarer_changes, exchanged_names, refused_changes, tables_that_cannot_be_copied, partitions_of_the_cluster,
             narrowed_way_back, not_null_constraints, begun_by_release_0_9, killed_before_the_rename, policies_hold_meanwhile,
-            source_has_lost_a_table, publications_of_the_user, login_changes_during_a_stop, source_fails_over,
+            source_has_lost_a_table, publications_of_the_user, login_changes_during_a_stop, stop_after_a_new_login, source_fails_over,
             called_routines, stored_oids, defaults_of_views, objects_of_the_cluster, views_that_read_through_routines,
             view_filled_in_the_cluster, truncate_of_a_referenced_table, views_that_hide_what_they_read,
             truncate_during_a_comparison, cluster_opened_by_hand, views_of_a_role_with_settings, late_changes_of_the_source,
