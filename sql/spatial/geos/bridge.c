@@ -75,8 +75,9 @@ static GEOSCoordSequence *sequence_of(struct geos_job *j, const struct geom *run
     for (size_t i = 0; padded != NULL && i < wanted; i++) { /* with the first vertex */
         memcpy(padded + i * dims, run->coords + (i < n ? i : 0) * dims, dims * sizeof(double));
     }
+    bool has_m = run->has_m && n > 0; /* GEOS 3.13 crashes when it snaps an empty line with M. */
     GEOSCoordSequence *s = geos.CoordSeq_copyFromBuffer(j->h, padded != NULL ? padded : run->coords,
-                                                        (unsigned)wanted, run->has_z, run->has_m);
+                                                        (unsigned)wanted, run->has_z, has_m);
     mem_free(padded);
     return s;
 }

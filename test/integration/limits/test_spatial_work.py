@@ -315,6 +315,9 @@ def odd_input():
                 arguments = [f"'{g}'::geometry"] + [f"'{values[t]}'::{t}" for t in types[1:]]
                 sql = f"SELECT {name}({', '.join(arguments)})"
                 expect(sqlstate(conn, sql) in ("00000", "XX000", "22023"), sql)
+        for line, snapped in (("LINESTRING M EMPTY", "LINESTRING EMPTY"), ("LINESTRING ZM EMPTY", "LINESTRING Z EMPTY"),
+                              ("MULTILINESTRING M ((0 0 5,1 1 6),EMPTY)", "LINESTRING(0 0.1,1 1)")):
+            expect(run(conn, f"SELECT ST_AsText(ST_Snap('{line}', 'POINT(0 0.1)', 0.5))") == [(snapped,)], line)
         tiny = "LINESTRING(-2e-160 0,0 -2e-160,0 1e-300,0 2e-160,-1e-300 0,-1e-160 5e-324,1e-323 -1e-323,1e-300 0,-2e-300 5e-324)"
         expect(sqlstate(conn, f"SELECT ST_SimplifyPreserveTopology('{tiny}', 0)") == "XX000", "GEOS would never end")
         long_line = "ST_Segmentize('LINESTRING(0 0,400000 0)'::geometry, 1)"
