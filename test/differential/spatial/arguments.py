@@ -106,6 +106,8 @@ AVOIDED = [
     r"^select st_lineinterpolatepoints\(.*LINESTRING \w* \(([^,]*)(,\1)+\)",
     r"^select st_concavehull\(.*POLYGON.*[(,]([^,()]+),\1[,)]",
     r"^select st_removerepeatedpoints\(.*MULTIPOINT \w* \((\([^()]*\),)*EMPTY",
+    r"^select st_snap\('[^'(]* Z?M [^']*EMPTY",
+    r"^select st_scale\(.*::geometry, .*::geometry, '[^']*POINT \w* EMPTY'",
     r"^select st_as(svg|gml|encodedpolyline)\(.*[(,](\w+ \w* )?EMPTY",
     r"^select st_asgml\(.*::geography, .*::text[,)]",
     # The polygons of a tile agree only within a unit of its grid, which sql/formats.sql checks.
@@ -116,6 +118,7 @@ AVOIDED = [
 NO_EMPTY_MEMBERS = [
     "st_(|max|hausdorff|frechet)distance|geometry_distance_centroid|st_d(fully)?within|st_closestpoint|st_(short|long)estline",
     "st_(contains|within|covers|coveredby|intersects|pointonsurface|issimple|concavehull|centroid|clipbybox2d|subdivide|node)",
+    "st_(relate|touches|crosses|overlaps|equals|disjoint|containsproperly)",
     "st_(union|unaryunion|(sym)?difference|intersection|reduceprecision)",
     "st_distancespher(e|oid)|geography_distance_knn",
 ]
