@@ -18,8 +18,8 @@ struct status *inspect_in_session_formats(struct fiber *f, const struct plan_env
                                           const Sherd__V1__TableDesc *table, const char *sql,
                                           struct arena *a, struct expr **out) STATUS_MUST_CHECK;
 
-/* Whether a definition spells a literal of this type for the default IntervalStyle. One with fields,
- * such as '-1 2' DAY TO HOUR, may be stored as it was written. */
+/* Whether a definition spells a literal of this type for the default IntervalStyle. Until 0.11.0, one
+ * with fields, such as '-1 2' DAY TO HOUR, was stored as it was written. */
 static inline bool is_default_style_interval(type_oid type, int32_t typmod)
 {
     return type == TYPE_INTERVAL && typmod < 0;

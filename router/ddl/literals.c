@@ -22,6 +22,7 @@
 #include "router_internal.h"
 #include "schema/references.h"
 #include "sql/array.h"
+#include "sql/datetime.h"
 #include "sql/types/reg_types.h"
 
 #include <stdlib.h>
@@ -317,15 +318,6 @@ struct type_io literal_output_io(struct ddl *d)
 
 /* ---- dates and times ---- */
 
-/* Other intervals stay as they are: their unit may stand behind them, as in interval '1' day. */
-static bool depends_on_style(struct ddl *d, struct slice text)
-{
-    struct datum own, usual;
-    return !status_consume(type_input(d->a, d->x->env.io, TYPE_INTERVAL, -1, text, &own)) &&
-           !status_consume(type_input(d->a, NULL, TYPE_INTERVAL, -1, text, &usual)) &&
-           type_compare(TYPE_INTERVAL, &own, &usual) != 0;
-}
-
 struct literal_search {
     struct slice text;
     bool is_found;
@@ -359,22 +351,22 @@ static struct status *read_literal(struct ddl *d, const struct literal *x, struc
 struct status *literal_fixed(void *ctx, const struct literal *x, const char **out)
 {
     struct ddl *d = ctx;
-    struct buf b = {0};
+    SCOPED_BUF(b);
     struct datum v;
     *out = NULL;
     if (type_names_object(x->type)) {
         return literal_bound(d, x, out);
     }
-    if (x->type == TYPE_INTERVAL && !depends_on_style(d, x->text)) {
+    if (x->type != TYPE_INTERVAL) {
+        TRY(read_literal(d, x, &v));
+        struct type_io plain = literal_output_io(d);
+        type_output(&plain, x->type, &v, &b);
+    } else if (!interval_spell_signs(d->x->env.io, x->text, &b)) {
         return NULL;
     }
-    TRY(read_literal(d, x, &v));
-    struct type_io plain = literal_output_io(d);
-    type_output(&plain, x->type, &v, &b);
     if (!slice_eq(buf_slice(&b), x->text)) {
         *out = quote_literal(d->a, arena_strndup(d->a, b.data, b.len));
     }
-    buf_deinit(&b);
     return NULL;
 }
 

@@ -210,6 +210,8 @@ static enum parse_result read_word(struct interval_reading *r, struct slice word
     return r->unit != UNIT_NONE ? PARSE_OK : PARSE_SYNTAX;
 }
 
+enum { ROOM = 255 }; /* PostgreSQL's longest text, without its blanks */
+
 static bool has_one_sign(const struct token *tokens, int n)
 {
     for (int i = 1; i < n; i++) {
@@ -218,6 +220,24 @@ static bool has_one_sign(const struct token *tokens, int n)
         }
     }
     return n > 0 && tokens[0].sign == '-';
+}
+
+bool interval_spell_signs(const struct type_io *io, struct slice text, struct buf *out)
+{
+    struct token tokens[TOKENS_MAX];
+    int n = datetime_tokens(text, ROOM, tokens), numbers = 0;
+    if (!has_one_sign(tokens, n)) {
+        return false;
+    }
+    const char *sign = io != NULL && io->interval_style == INTERVAL_STYLE_SQL ? " -" : " +";
+    for (int i = 0; i < n; i++) {
+        bool is_word = tokens[i].kind == TOKEN_WORD;
+        bool needs_zero = i > 0 && tokens[i].text.data[0] == '.';
+        buf_printf(out, "%s%s", i == 0 ? "-" : is_word ? " " : sign, needs_zero ? "0" : "");
+        buf_put_slice(out, tokens[i].text);
+        numbers += !is_word;
+    }
+    return numbers > 1;
 }
 
 static bool negate(struct interval_sum *s)
@@ -231,7 +251,6 @@ static bool negate(struct interval_sum *s)
 static enum parse_result read_tokens(struct slice text, bool is_sql_style, int32_t typmod,
                                      struct interval_sum *out)
 {
-    enum { ROOM = 255 }; /* PostgreSQL's longest text, without its blanks */
     struct token tokens[TOKENS_MAX];
     int n = datetime_tokens(text, ROOM, tokens);
     if (n < 0) {

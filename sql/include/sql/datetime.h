@@ -58,6 +58,10 @@ struct status *timestamp_parse(const struct type_io *io, struct slice s, bool wi
                                int64_t *out) STATUS_MUST_CHECK;
 struct status *interval_parse(const struct type_io *io, struct slice s, int32_t typmod,
                               struct interval *out) STATUS_MUST_CHECK;
+/* With sql_standard, a leading minus applies to all fields unless another one has a sign. Returns
+ * whether that rule concerns the text. If so, `out` has it with the sign that each field has for `io`.
+ * The units stay as they are, because they may depend on a qualifier such as DAY TO HOUR. */
+bool interval_spell_signs(const struct type_io *io, struct slice text, struct buf *out);
 void date_format(const struct type_io *io, int64_t d, struct buf *out);
 void time_format(int64_t t, struct buf *out);
 void timestamp_format(const struct type_io *io, int64_t ts, bool with_zone, struct buf *out);

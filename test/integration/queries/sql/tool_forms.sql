@@ -130,3 +130,13 @@ INSERT INTO calling DEFAULT VALUES RETURNING called
 RESET datestyle; RESET timezone; RESET intervalstyle
 EXECUTE bodies(1)
 EXECUTE first_run
+-- An interval with fields keeps the signs that it had for the session that defined it.
+CREATE TABLE signed (id int, a interval DAY TO HOUR DEFAULT '-1 2', b interval DEFAULT interval '-1 2' DAY TO HOUR)
+CREATE VIEW plain_signs AS SELECT interval '-1 2' DAY TO HOUR AS a, interval '-1 day .5' HOUR AS b, interval '-1-2' YEAR TO MONTH AS c
+SET intervalstyle = sql_standard
+CREATE VIEW standard_signs AS SELECT interval '-1 2' DAY TO HOUR AS a, interval '-1 day 2' HOUR AS b, interval '-1 2:03' MINUTE TO SECOND AS c
+ALTER TABLE signed ADD c interval DAY TO HOUR DEFAULT '-1 2'
+CREATE TABLE signed_copy (LIKE signed INCLUDING DEFAULTS); INSERT INTO signed_copy (id) VALUES (1)
+SELECT * FROM plain_signs, standard_signs
+RESET intervalstyle; INSERT INTO signed_copy (id) VALUES (2)
+SELECT *, pg_get_viewdef('standard_signs') LIKE '%-1 days -02:00:00%' FROM plain_signs, standard_signs, signed_copy
