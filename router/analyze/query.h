@@ -102,6 +102,7 @@ struct cte {
     const struct scope *uses;  /* what it uses of outer queries; or NULL */
     int self_location;         /* where it names itself; -1: nowhere yet */
     int work;                  /* number of its REL_RECURSE */
+    const struct scope *keeper; /* the block for one run of which its rows are valid */
 };
 
 /* Parts of a statement in which a recursive query must not name itself. */

@@ -67,66 +67,81 @@ bool rel_uses(const struct rel *r, int n, const int *vars)
            rel_uses(r->right, n, vars);
 }
 
-static bool selects_with_effects(const struct query *q, const struct expr *e)
+/* A search of a tree with its sub-selects and correlated WITH queries. */
+struct tree_search {
+    const struct query *q;
+    enum { FOR_EFFECTS, FOR_LOCKS, FOR_READER } goal;
+    int cte_id; /* FOR_READER */
+    bool found;
+};
+
+static bool search_rel(struct tree_search *s, const struct rel *r);
+
+static bool search_selects(struct tree_search *s, const struct expr *e)
 {
-    bool found = e->kind == EXPR_SUBPLAN && rel_has_effects(q, q->subplans[e->index]->rel);
+    bool found = e->kind == EXPR_SUBPLAN && search_rel(s, s->q->subplans[e->index]->rel);
     for (int i = 0; i < e->nargs && !found; i++) {
-        found = selects_with_effects(q, e->args[i]);
+        found = search_selects(s, e->args[i]);
     }
     return found;
+}
+
+static void search_expr(void *ctx, const struct expr *e)
+{
+    struct tree_search *s = ctx;
+    s->found = s->found || (s->goal == FOR_EFFECTS && expr_is_volatile(e)) || search_selects(s, e);
+}
+
+static bool is_goal(const struct tree_search *s, const struct rel *r)
+{
+    if (s->goal == FOR_LOCKS) {
+        return r->kind == REL_LOCK || r->lock != LOCK_NONE;
+    }
+    return r->kind == REL_CTE &&
+           (s->goal == FOR_EFFECTS ? cte_is_shared(r->cte) : r->cte->id == s->cte_id);
+}
+
+static bool search_rel(struct tree_search *s, const struct rel *r)
+{
+    for (; r != NULL && !s->found; r = r->left) {
+        s->found = is_goal(s, r) || search_rel(s, r->right) || search_rel(s, correlated_cte(r));
+        rel_exprs(r, search_expr, s);
+    }
+    return s->found;
 }
 
 bool expr_has_effects(const struct query *q, const struct expr *e)
 {
-    return expr_is_volatile(e) || selects_with_effects(q, e);
-}
-
-struct effect_check {
-    const struct query *q;
-    bool found;
-};
-
-static void see_effects(void *ctx, const struct expr *e)
-{
-    struct effect_check *c = ctx;
-    c->found = c->found || expr_has_effects(c->q, e);
+    return expr_is_volatile(e) ||
+           search_selects(&(struct tree_search){.q = q, .goal = FOR_EFFECTS}, e);
 }
 
 bool rel_has_effects(const struct query *q, const struct rel *r)
 {
-    struct effect_check c = {.q = q};
-    for (; r != NULL && !c.found; r = r->left) {
-        c.found = r->kind == REL_CTE && cte_is_shared(r->cte);
-        rel_exprs(r, see_effects, &c);
-        c.found = c.found || rel_has_effects(q, r->right) || rel_has_effects(q, correlated_cte(r));
-    }
-    return c.found;
-}
-
-static void see_locks(void *ctx, const struct expr *e)
-{
-    struct effect_check *c = ctx;
-    c->found = c->found || expr_locks_rows(c->q, e);
-}
-
-bool rel_locks_rows(const struct query *q, const struct rel *r)
-{
-    struct effect_check c = {.q = q};
-    for (; r != NULL && !c.found; r = r->left) {
-        c.found = r->kind == REL_LOCK || r->lock != LOCK_NONE;
-        rel_exprs(r, see_locks, &c);
-        c.found = c.found || rel_locks_rows(q, r->right) || rel_locks_rows(q, correlated_cte(r));
-    }
-    return c.found;
+    return search_rel(&(struct tree_search){.q = q, .goal = FOR_EFFECTS}, r);
 }
 
 bool expr_locks_rows(const struct query *q, const struct expr *e)
 {
-    bool found = e->kind == EXPR_SUBPLAN && rel_locks_rows(q, q->subplans[e->index]->rel);
-    for (int i = 0; i < e->nargs && !found; i++) {
-        found = expr_locks_rows(q, e->args[i]);
-    }
-    return found;
+    return search_selects(&(struct tree_search){.q = q, .goal = FOR_LOCKS}, e);
+}
+
+bool rel_locks_rows(const struct query *q, const struct rel *r)
+{
+    return search_rel(&(struct tree_search){.q = q, .goal = FOR_LOCKS}, r);
+}
+
+bool expr_reads_cte(const struct query *q, const struct expr *e, const struct cte *c)
+{
+    return search_selects(&(struct tree_search){.q = q, .goal = FOR_READER, .cte_id = c->id}, e);
+}
+
+struct rel *rel_renewing_cte(struct query *q, struct rel *r, struct cte *c)
+{
+    r = rel_new(q, REL_LIMIT, r);
+    r->offset = expr_const(q->arena, TYPE_INT8, datum_int(0));
+    r->cte = c;
+    return r;
 }
 
 bool rel_limits_rows(const struct rel *limit)

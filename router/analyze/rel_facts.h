@@ -39,9 +39,13 @@ bool expr_is_late(const struct expr *e);
 bool expr_is_kept(const struct expr *e);
 
 /* Whether a WITH query depends on an outer row, and has side effects or locks, so that all its reads
- * must see the same rows. The block that defines it ends in a REL_LIMIT whose `cte` names it, and the
- * rows are computed anew each time that this node is opened. */
+ * must see the same rows. Its `keeper` ends in a REL_LIMIT whose `cte` names it, and the rows are computed
+ * anew each time that this node is opened. */
 bool cte_is_shared(const struct cte *c);
+/* Puts such a node on top of r. */
+struct rel *rel_renewing_cte(struct query *q, struct rel *r, struct cte *c);
+/* Whether a sub-select of e reads c, which must be correlated. */
+bool expr_reads_cte(const struct query *q, const struct expr *e, const struct cte *c);
 
 /* Whether it has a subquery that may fail or have a side effect, and must not run unless a row needs it. */
 bool subquery_needs_guard(const struct query *q, const struct expr *e);

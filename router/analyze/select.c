@@ -1050,6 +1050,8 @@ struct status *analyze_select_raw(struct analyzer *z, struct scope *parent,
 {
     TRY(query_step(z->q, z->f, z->margin));
     struct scope *sc = scope_new(z, parent);
+    sc->is_block = true;
+    int first_cte = z->q->nctes;
     struct cte *self = z->union_of;
     z->union_of = NULL;
     TRY(analyze_with(z, sc, s->with_clause));
@@ -1069,11 +1071,9 @@ struct status *analyze_select_raw(struct analyzer *z, struct scope *parent,
         TRY(simple(z, sc, s, out));
     }
     trace_select(z, s, out);
-    for (int i = 0; i < sc->nctes; i++) {
-        if (cte_is_shared(sc->ctes[i])) {
-            out->rel = rel_new(z->q, REL_LIMIT, out->rel);
-            out->rel->offset = expr_const(z->a, TYPE_INT8, datum_int(0));
-            out->rel->cte = sc->ctes[i];
+    for (int i = first_cte; i < z->q->nctes; i++) {
+        if (cte_is_shared(z->q->ctes[i]) && z->q->ctes[i]->keeper == sc) {
+            out->rel = rel_renewing_cte(z->q, out->rel, z->q->ctes[i]);
         }
     }
     if (out_scope != NULL) {

@@ -268,6 +268,29 @@ static bool may_differ(const struct query *q, const struct rel *r)
     return rel_has_effects(q, r) || rel_locks_rows(q, r);
 }
 
+/* Whether all outer values that `inner` uses come from outside sc. */
+static bool has_outer_values(const struct scope *sc, const struct scope *inner)
+{
+    int found = 0;
+    for (int i = 0; i < inner->nouter; i++) {
+        for (int k = 0; k < sc->nouter; k++) {
+            found += sc->outer[k] == inner->outer[i];
+        }
+    }
+    return found == inner->nouter;
+}
+
+/* The outermost block around the query within which its outer values cannot change. */
+static const struct scope *find_keeper(const struct cte *c)
+{
+    const struct scope *keeper = c->scope;
+    const struct scope *sc = c->uses != NULL && !c->reads_work ? keeper->parent : NULL;
+    for (; sc != NULL && has_outer_values(sc, c->uses); sc = sc->parent) {
+        keeper = sc->is_block ? sc : keeper;
+    }
+    return keeper;
+}
+
 static struct status *cte_analyze(struct analyzer *z, struct cte *c)
 {
     if (c->is_analyzed) {
@@ -314,6 +337,7 @@ static struct status *cte_analyze(struct analyzer *z, struct cte *c)
         scope_inherit(z, definer, sub);
         c->uses = sub;
     }
+    c->keeper = find_keeper(c);
     if (sub != NULL && (sub->nouter > 0 || c->reads_work)) {
         c->materialize = PG_QUERY__CTEMATERIALIZE__CTEMaterializeNever;
     } else if (c->materialize == PG_QUERY__CTEMATERIALIZE__CTEMaterializeNever &&
@@ -377,8 +401,13 @@ struct status *from_cte(struct analyzer *z, struct scope *sc, const PgQuery__Ran
                       rv->location);
         }
         c->refs++;
-        /* A reader in a sub-select may run many times. */
-        bool is_read_again = c->refs == 2 || (c->refs == 1 && sc != c->scope);
+        /* The queries beside and below it that read it have other rows at each step, too. */
+        for (struct cte *o = z->open_cte;
+             c->reads_work && o != NULL && (o->scope == c->scope || o->id > c->id); o = o->around) {
+            o->reads_work = true;
+        }
+        /* A reader in an inner block may run many times. */
+        bool is_read_again = c->refs == 2 || (c->refs == 1 && sc != c->keeper);
         if (is_read_again && (c->uses != NULL || c->reads_work) && may_differ(z->q, c->rel)) {
             c->materialize = PG_QUERY__CTEMATERIALIZE__CTEMaterializeAlways; /* cte_is_shared() */
         }

@@ -4,11 +4,12 @@
  */
 #include "analyze/analyze.h"
 
+#include "analyze/expr/row_collation.h"
+#include "analyze/rel_facts.h"
 #include "catalog/collation.h"
 #include "collate.h"
 #include "comparable.h"
 #include "sql/calls.h"
-#include "analyze/expr/row_collation.h"
 
 static bool in_list(const int *list, int n, int var)
 {
@@ -42,27 +43,70 @@ bool scope_is_read(struct scope *sc, const struct expr *e)
     return o.has_own;
 }
 
-/* The query level an aggregate belongs to: the innermost one that its arguments and its filter use
- * columns of. */
-static struct scope *agg_owner(struct scope *sc, const struct agg_call *call)
+/* The expressions that are computed for each aggregated row. */
+static struct expr **row_exprs(struct analyzer *z, const struct agg_call *call, int *out_n)
 {
-    while (sc->parent != NULL) {
+    struct expr **all = ARENA_ARRAY(z->a, struct expr *, call->nargs + call->norder + 1);
+    int n = 0;
+    for (int i = 0; i < call->nargs && !call->is_within; i++) {
+        all[n++] = call->args[i];
+    }
+    for (int i = 0; i < call->norder; i++) {
+        all[n++] = call->order[i].key;
+    }
+    all[n] = call->filter;
+    *out_n = n + (call->filter != NULL);
+    return all;
+}
+
+static bool names_column(const struct expr *e)
+{
+    bool does = e->kind == EXPR_COLUMN;
+    for (int i = 0; e->kind != EXPR_SUBPLAN && i < e->nargs && !does; i++) {
+        does = names_column(e->args[i]);
+    }
+    return does;
+}
+
+/* The query level an aggregate belongs to: the innermost one that its row_exprs() use columns of.
+ * Columns that they use only through a WITH query do not count. */
+static struct scope *agg_owner(const struct query *q, struct scope *written, int n,
+                               struct expr *const *exprs)
+{
+    struct scope *sc = written;
+    bool has_column = false;
+    for (; sc->parent != NULL; sc = sc->parent) {
         struct owner_search o = {.sc = sc};
-        for (int i = 0; i < call->nargs && !call->is_within; i++) {
-            expr_vars(call->args[i], owner_var, &o);
-        }
-        if (call->filter != NULL) {
-            expr_vars(call->filter, owner_var, &o);
-        }
-        for (int i = 0; i < call->norder; i++) {
-            expr_vars(call->order[i].key, owner_var, &o);
+        for (int i = 0; i < n; i++) {
+            expr_vars(exprs[i], owner_var, &o);
+            has_column |= names_column(exprs[i]);
         }
         if (o.has_own || !o.has_outer) {
             return sc;
         }
-        sc = sc->parent;
+        for (int k = 0; k < sc->nctes && !has_column; k++) {
+            for (int i = 0; i < n && sc->ctes[k]->uses != NULL; i++) {
+                if (expr_reads_cte(q, exprs[i], sc->ctes[k])) {
+                    return written;
+                }
+            }
+        }
     }
     return sc;
+}
+
+/* The sub-selects of e move out of the block `left`, so they must renew the WITH queries in them. */
+static void renew_ctes(struct query *q, const struct scope *left, const struct expr *e)
+{
+    for (int i = 0; e->kind == EXPR_SUBPLAN && i < q->nctes; i++) {
+        struct cte *c = q->ctes[i];
+        if (c->keeper == left && cte_is_shared(c) && expr_reads_cte(q, e, c)) {
+            q->subplans[e->index]->rel = rel_renewing_cte(q, q->subplans[e->index]->rel, c);
+        }
+    }
+    for (int i = 0; i < e->nargs; i++) {
+        renew_ctes(q, left, e->args[i]);
+    }
 }
 
 static const char no_srf_in_aggregates[] =
@@ -189,7 +233,14 @@ static struct status *agg_add(struct analyzer *z, struct scope *sc, const int *o
                               const struct agg_call *call, const char *name, int location,
                               struct expr **out)
 {
-    struct scope *owner = agg_owner(sc, call);
+    int nexprs;
+    struct expr **exprs = row_exprs(z, call, &nexprs);
+    struct scope *owner = agg_owner(z->q, sc, nexprs, exprs);
+    for (const struct scope *left = sc; left != owner; left = left->parent) {
+        for (int i = 0; i < nexprs; i++) {
+            renew_ctes(z->q, left, exprs[i]);
+        }
+    }
     if (owner->place != NULL) {
         return at(
             z,
@@ -385,7 +436,7 @@ struct status *grouping_call(struct analyzer *z, struct scope *sc, const PgQuery
     for (int i = 0; i < call.nargs; i++) {
         TRY(analyze_expr(z, sc, g->args[i], &call.args[i]));
     }
-    struct scope *owner = agg_owner(sc, &call);
+    struct scope *owner = agg_owner(z->q, sc, call.nargs, call.args);
     if (owner->place != NULL || owner->in_agg) {
         return at(z,
                   status_sql(INVALID, "42803", "grouping operations are not allowed in %s",

@@ -86,5 +86,15 @@ CREATE TABLE once_t AS SELECT 2 AS k;
 SELECT nullif((SELECT 3), k), (SELECT k FROM once_t FOR SHARE) FROM once_t GROUP BY nullif((SELECT 3), k);
 SELECT x, y FROM once_t o, LATERAL (WITH w AS (SELECT nextval('once') + 0 * o.k AS v) SELECT n, (SELECT v + 0 * n FROM w) FROM generate_series(1, 2) n) s (x, y);
 SELECT a.k, b.k FROM once_t a LEFT JOIN (SELECT 5 AS k) b ON a.k = b.k WHERE (b.k > 0) IS NOT TRUE AND b.k <> ALL ('{}') AND NOT (b.k IS NOT NULL) AND (b.k > 0) IS UNKNOWN AND (b.k > 0) IS NOT FALSE;
+-- A WITH query runs once for each row of the outer query whose columns it uses.
+INSERT INTO once_t VALUES (2);
+SELECT ARRAY(WITH RECURSIVE r (n, v) AS (SELECT 1, 0::int8 UNION ALL (WITH w AS (SELECT nextval('once') + 0 * k AS v) SELECT n + 1, w.v FROM r, w WHERE n < 3)) SELECT v FROM r) FROM once_t;
+SELECT ARRAY(SELECT (WITH w AS (SELECT nextval('once') + 0 * k) TABLE w) FROM generate_series(1, 2)) FROM once_t;
+SELECT ARRAY(SELECT (WITH w AS (SELECT nextval('once') + 0 * k * n) TABLE w) FROM generate_series(1, 2) n) FROM once_t;
+SELECT (SELECT array_agg((WITH w AS (SELECT nextval('once') + 0 * k) TABLE w))) FROM once_t;
+SELECT (WITH w AS (SELECT nextval('once') + 0 * k) SELECT array_agg((TABLE w))) FROM once_t;
+-- One that reads the rows of a recursion through another runs in each iteration.
+SELECT ARRAY(WITH RECURSIVE r (n) AS (SELECT 1 UNION ALL (WITH x AS (SELECT n FROM r WHERE n < 3), w AS (SELECT n + 0 * k * nextval('once')::int AS n FROM x) SELECT w.n + 1 FROM x, w)) TABLE r LIMIT 5) FROM once_t;
+WITH RECURSIVE r (n) AS (SELECT 1 UNION ALL (WITH x AS (SELECT n FROM r WHERE n < 3), w AS (SELECT max(n) AS n FROM x) SELECT w.n + 1 FROM x, w)) TABLE r LIMIT 5;
 DROP TABLE once_t;
 DROP SEQUENCE once;
