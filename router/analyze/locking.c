@@ -32,13 +32,13 @@ static struct status *warn_of_catalog(struct analyzer *z, const struct locking *
 
 /* A table that cannot be locked above an outer join must not skip rows below it, because the join
  * would return NULLs for a row that exists. */
-static bool may_skip(const struct rel *table, const struct rel_path *above)
+static bool may_skip(const struct query *q, const struct rel *table, const struct rel_path *above)
 {
     const struct rel_path *at = above;
     while (at != NULL && rel_passes_rows(at->rel)) {
         at = at->above;
     }
-    return at == NULL || !rel_is_nullable(table, above);
+    return at == NULL || !rel_is_nullable(q, table, above);
 }
 
 static struct status *lock_node(struct analyzer *z, const struct locking *l, struct rel *r,
@@ -49,9 +49,11 @@ static struct status *lock_node(struct analyzer *z, const struct locking *l, str
     case REL_TABLE: /* of several clauses, the strongest and the least patient count */
         r->lock = r->lock > l->mode ? r->lock : l->mode;
         if (r->lock_wait != LOCK_NOWAIT && l->wait != LOCK_WAIT &&
-            (l->wait != LOCK_SKIP || may_skip(r, above))) {
+            (l->wait != LOCK_SKIP || may_skip(z->q, r, above))) {
             r->lock_wait = l->wait;
         }
+        /* With its literals, a condition may reject NULLs after all: x > 0 OR 1 = 0. */
+        z->q->wants_values |= l->wait == LOCK_SKIP && r->lock_wait == LOCK_WAIT;
         z->q->has_locks = true;
         break;
     case REL_SYSTEM: /* PostgreSQL does not lock the rows of settings or activity either. */

@@ -130,6 +130,7 @@ struct rel {
     bool has_table_columns;     /* LOCK: what is above it uses only plain columns of one table */
     bool gives_all_rows;        /* SORT: rows may be dropped between it and the LIMIT above */
     bool is_only; /* ONLY: not the rows of its partitions */
+    bool is_nullable; /* LOCK: see claims_find_nullable() */
     const struct system_table *system;
     struct expr *guard; /* TABLE: only rows for which it is true may be looked at; or NULL */
     bool is_barrier;    /* LIMIT without one: only conditions that tell nothing go below it */

@@ -1,6 +1,7 @@
 /* See rel_facts.h. */
 #include "rel_facts.h"
 
+#include "sql/array.h"
 #include "sql/join.h"
 
 #include "analyze.h"
@@ -167,56 +168,99 @@ bool expr_is_null_with(const struct expr *e, const struct rel *r)
     return e->kind == EXPR_COLUMN && rel_has_var(r, e->index);
 }
 
-bool expr_rejects_null(const struct expr *e, const struct rel *r)
+static bool has_elements(const struct expr *array)
 {
-    if (e->kind == EXPR_IS_NULL) {
-        return e->negate && expr_is_null_with(e->args[0], r);
+    if (array->kind == EXPR_ARRAY) { /* An array of arrays may be empty. */
+        return array->nargs > 0 && type_element(array->args[0]->type) == 0;
     }
-    if (e->kind == EXPR_NOT && e->args[0]->kind == EXPR_IS_NULL) {
-        return !e->args[0]->negate && expr_is_null_with(e->args[0]->args[0], r);
+    return array->kind == EXPR_CONST && !array->value.is_null && array_count(&array->value) > 0;
+}
+
+/* Whether the condition cannot have this truth value when all columns of r are NULL. */
+static bool never_gives(bool value, const struct expr *e, const struct rel *r)
+{
+    switch (e->kind) {
+    case EXPR_CONST:
+        return e->value.is_null || (e->value.i != 0) != value;
+    case EXPR_NOT:
+        return never_gives(!value, e->args[0], r);
+    case EXPR_IS_NULL:
+        return e->negate == value && expr_is_null_with(e->args[0], r);
+    case EXPR_BOOL_TEST: /* IS TRUE, IS FALSE and IS NOT UNKNOWN are false then. */
+        return (e->negate == (e->index == 2)) == value && expr_is_null_with(e->args[0], r);
+    case EXPR_ANY_ARRAY: /* For an empty array, ANY is false and ALL is true. */
+        return (e->negate != value || has_elements(e->args[1])) && e->func->is_strict &&
+               expr_is_null_with(e->args[0], r);
+    case EXPR_AND:
+    case EXPR_OR: {
+        bool needs_all = (e->kind == EXPR_AND) == value;
+        for (int i = 0; i < e->nargs; i++) {
+            if (never_gives(value, e->args[i], r) == needs_all) {
+                return needs_all;
+            }
+        }
+        return !needs_all;
     }
-    if (e->kind == EXPR_BOOL_TEST) { /* IS TRUE, IS FALSE and IS NOT UNKNOWN */
-        return e->negate == (e->index == 2) && expr_is_null_with(e->args[0], r);
-    }
-    if (e->kind == EXPR_ANY_ARRAY) { /* ALL is true for an empty array. */
-        return !e->negate && e->func->is_strict && expr_is_null_with(e->args[0], r);
-    }
-    if (e->kind != EXPR_AND && e->kind != EXPR_OR) {
+    default:
         return expr_is_null_with(e, r);
     }
-    bool is_and = e->kind == EXPR_AND;
-    for (int i = 0; i < e->nargs; i++) {
-        if (expr_rejects_null(e->args[i], r) == is_and) {
-            return is_and;
-        }
+}
+
+bool expr_rejects_null(const struct expr *e, const struct rel *r)
+{
+    return never_gives(true, e, r);
+}
+
+/* expr_rejects_null() for a condition that may require a sub-select to find a row. */
+static bool cond_rejects_null(const struct query *q, const struct expr *e, const struct rel *r)
+{
+    bool rejects = false;
+    for (int i = 0; e->kind == EXPR_AND && i < e->nargs && !rejects; i++) {
+        rejects = cond_rejects_null(q, e->args[i], r);
     }
-    return !is_and;
+    const struct subplan *sp = e->kind == EXPR_SUBPLAN ? q->subplans[e->index] : NULL;
+    if (sp == NULL || (sp->kind != SUBPLAN_ANY && sp->kind != SUBPLAN_EXISTS && !sp->is_one_row)) {
+        return rejects || (e->kind != EXPR_AND && expr_rejects_null(e, r));
+    }
+    for (int i = 0; i < sp->nlhs && !rejects; i++) {
+        rejects = expr_is_null_with(e->args[i], r) &&
+                  expr_rejects_null(sp->test, &(struct rel){.nvars = 1, .vars = &sp->lhs_vars[i]});
+    }
+    const struct rel *where = sp->rel;
+    while (where->kind == REL_PROJECT || where->kind == REL_SORT || where->kind == REL_LIMIT) {
+        where = where->left;
+    }
+    for (int i = 0; where->kind == REL_FILTER && i < where->nconds && !rejects; i++) {
+        rejects = expr_rejects_null(where->conds[i], r);
+    }
+    return rejects;
 }
 
 /* Whether a condition above r, an outer join, drops the rows that have NULLs for this input. */
-static bool drops_nulls(const struct rel *r, const struct rel_path *above, const struct rel *input)
+static bool drops_nulls(const struct query *q, const struct rel *r, const struct rel_path *above,
+                        const struct rel *input)
 {
     for (; above != NULL && rel_passes_rows(above->rel); r = above->rel, above = above->above) {
         const struct rel *at = above->rel;
         bool rejects = false;
         for (int i = 0; i < at->nconds && !rejects; i++) {
-            rejects = expr_rejects_null(at->conds[i], input);
+            rejects = cond_rejects_null(q, at->conds[i], input);
         }
         /* An outer join keeps such a row without a partner, unless that is dropped in turn. */
         if (rejects && (at->kind != REL_JOIN || !join_gives_unmatched(at->join, r == at->left) ||
-                        drops_nulls(at, above->above, r == at->left ? at->right : at->left))) {
+                        drops_nulls(q, at, above->above, r == at->left ? at->right : at->left))) {
             return true;
         }
     }
     return false;
 }
 
-bool rel_is_nullable(const struct rel *r, const struct rel_path *above)
+bool rel_is_nullable(const struct query *q, const struct rel *r, const struct rel_path *above)
 {
     for (; above != NULL; r = above->rel, above = above->above) {
         const struct rel *at = above->rel;
         if (at->kind == REL_JOIN && join_gives_unmatched(at->join, r != at->left) &&
-            !drops_nulls(at, above->above, r)) {
+            !drops_nulls(q, at, above->above, r)) {
             return true;
         }
     }

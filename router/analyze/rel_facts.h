@@ -28,7 +28,7 @@ struct rel_path {
 };
 
 /* Whether an outer join on the path can turn a missing row of r into a result with NULLs. */
-bool rel_is_nullable(const struct rel *r, const struct rel_path *above);
+bool rel_is_nullable(const struct query *q, const struct rel *r, const struct rel_path *above);
 
 /* Whether it passes columns to a user's function, other than an inlined one that is written in SQL or
  * cannot fail. PostgreSQL takes such a call for costly, and makes it after other conditions and after a

@@ -2,6 +2,7 @@
 #include "claims.h"
 
 #include "analyze/rel_facts.h"
+#include "base/stack.h"
 #include "estimate.h"
 #include "rewrite.h"
 
@@ -128,4 +129,41 @@ bool query_has_claims(const struct query *q)
         }
     }
     return false;
+}
+
+/* ---- claims below outer joins ---- */
+
+static struct status *find_nullable(const struct query *q, struct rel *r,
+                                    const struct rel_path *above)
+{
+    if (r == NULL) {
+        return NULL;
+    }
+    TRY(stack_check());
+    if (r->kind == REL_LIMIT && r->limit != NULL) { /* Only the joins below it count from here. */
+        return find_nullable(q, r->left, NULL);
+    }
+    struct rel_path here = {r, above};
+    struct rel *marked = r->kind == REL_CTE ? r->cte->rel : r->kind == REL_LOCK ? r : NULL;
+    if (marked != NULL && !marked->is_nullable && rel_is_nullable(q, r, above)) {
+        marked->is_nullable = true; /* The tree of a WITH query is thus visited only once. */
+        TRY(marked != r ? find_nullable(q, marked, &here) : NULL);
+    }
+    TRY(find_nullable(q, r->right, &here));
+    return find_nullable(q, r->left, &here);
+}
+
+struct status *claims_find_nullable(struct query *q)
+{
+    if (!query_has_claims(q)) {
+        return NULL;
+    }
+    for (int i = 0; i < q->nsubplans; i++) {
+        TRY(find_nullable(q, q->subplans[i]->rel, NULL));
+    }
+    for (int i = 0; i < q->nctes; i++) {
+        const struct cte *c = q->ctes[i];
+        TRY(find_nullable(q, c->dml != NULL ? c->dml->block.rel : c->rel, NULL));
+    }
+    return find_nullable(q, q->dml != NULL ? q->dml->block.rel : q->block.rel, NULL);
 }

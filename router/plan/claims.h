@@ -22,5 +22,9 @@ struct expr *claims_copy_tests(struct planner *p, struct rel *filter);
 /* Whether the rows of r come from a claim below it. */
 bool claims_are_below(const struct rel *r);
 bool query_has_claims(const struct query *q);
+/* Marks the REL_LOCK of each sub-select for whose missing rows an outer join returns NULLs. Such a
+ * claim is validated in full. One with a LIMIT is not, because the workers of a queue would then run
+ * one after another. */
+struct status *claims_find_nullable(struct query *q) STATUS_MUST_CHECK;
 
 #endif

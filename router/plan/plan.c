@@ -2,12 +2,13 @@
  * Plans: made from a parsed statement, shared by its executions, thrown away when what they were
  * made from has changed.
  */
+#include "claims.h"
 #include "collated_groups.h"
-#include "effects.h"
-#include "row_locks.h"
-#include "estimate.h"
 #include "early/first_rows.h"
+#include "effects.h"
+#include "estimate.h"
 #include "plan_names.h"
+#include "row_locks.h"
 
 #include "analyze/analyze.h"
 #include "analyze/analyze_limits.h"
@@ -327,6 +328,7 @@ static struct status *make(struct plan *p, struct analyzer *z, const PgQuery__No
     select_items_blank(z);
     effects_of_query(p);
     TRY(collate_groups(z));
+    TRY(claims_find_nullable(q));
     FAILPOINT_ASSERT(FP_PLAN_QUERY);
     struct plan_env pinned = *z->env;
     pinned.outline = origin_outline(p, z->env);

@@ -55,7 +55,8 @@ static void take_over(struct planner *p, struct rel *lock, struct rel *table,
                            .mode = table->lock,
                            .wait = table->lock_wait,
                            .is_nullable =
-                               table->lock_wait == LOCK_SKIP && rel_is_nullable(table, above)};
+                               table->lock_wait == LOCK_SKIP &&
+                               (lock->is_nullable || rel_is_nullable(p->q, table, above))};
     struct row_lock **end = &lock->row_locks;
     while (*end != NULL) {
         end = &(*end)->next;
@@ -223,8 +224,12 @@ static struct rel *lone_scan(const struct rel *lock, struct rel *r)
     return lock->row_locks->next == NULL && rel_table(r) == lock->row_locks->rel ? r : NULL;
 }
 
-static bool shards_test_all(const struct planner *p, const struct rel *scan)
+/* A scan that skips locked rows records no span, which a nullable table needs. */
+static bool scan_can_lock(const struct planner *p, const struct rel *lock, const struct rel *scan)
 {
+    if (scan == NULL || lock->row_locks->is_nullable) {
+        return false;
+    }
     for (int i = 0; i < scan->nconds; i++) {
         if (!is_pushable(p, scan->conds[i])) {
             return false;
@@ -239,7 +244,7 @@ struct rel *row_locks_push(struct planner *p, struct rel *r, int nconds, struct 
     if (is_new) {
         find_tables(p, r, r->left, NULL);
     }
-    if (is_new && is_claim(r)) {
+    if (is_new && is_claim(r) && !r->is_nullable) {
         find_joined(p, r, r->left, NULL);
         find_tests(p, r, r->left, NULL);
     }
@@ -248,7 +253,7 @@ struct rel *row_locks_push(struct planner *p, struct rel *r, int nconds, struct 
         return r->left;
     }
     const struct rel *scan = lone_scan(r, r->left);
-    if (is_new && r != p->cursor_lock && scan != NULL && shards_test_all(p, scan)) {
+    if (is_new && r != p->cursor_lock && scan_can_lock(p, r, scan)) {
         give_back(r->row_locks);
         r->row_locks = NULL;
         return r->left;
@@ -306,8 +311,9 @@ static bool is_in_primary_key(const struct rel *table, int var)
 static bool lock_in_lookup(const struct row_lock *l, struct pnode *in)
 {
     const struct pnode *join = below_projections(in);
-    if (l->next != NULL || l->tree != NULL || l->claim_test != NULL || join->kind != P_LOOKUP ||
-        join->join != JOIN_INNER || join->filter != NULL || join->right->kind != P_SCAN) {
+    if (l->is_nullable || l->next != NULL || l->tree != NULL || l->claim_test != NULL ||
+        join->kind != P_LOOKUP || join->join != JOIN_INNER || join->filter != NULL ||
+        join->right->kind != P_SCAN) {
         return false;
     }
     const struct pnode *inner = join->right;
@@ -341,7 +347,7 @@ struct status *row_locks_build(struct planner *p, struct rel *r, struct expr *li
 {
     bool is_sorted = r->left->kind == REL_SORT;
     const struct rel *scan = lone_scan(r, is_sorted ? r->left->left : r->left);
-    if ((is_sorted || r == p->cursor_lock) && scan != NULL && shards_test_all(p, scan)) {
+    if ((is_sorted || r == p->cursor_lock) && scan_can_lock(p, r, scan)) {
         TRY(lock_in_scan(p, r, limit, offset, out));
         if (*out != NULL) {
             return NULL;

@@ -371,21 +371,40 @@ def nullable_side(c):
     assert query(one, orphans.format("(TABLE payload FOR UPDATE SKIP LOCKED)", "OF j")) == [(1,)]
     # These make it an inner join, which PostgreSQL accepts.
     for inner in ("WHERE p.size > 0", "JOIN plain o ON o.id = p.job", "WHERE p.size = ANY ('{1,2}')", "WHERE (p.size > 0) IS TRUE",
-                  "WHERE NOT (p.size IS NULL)", "LEFT JOIN plain o ON o.id = p.job WHERE o.lane > 0"):
+                  "WHERE NOT (p.size IS NULL)", "LEFT JOIN plain o ON o.id = p.job WHERE o.lane > 0", "WHERE p.size > 0 OR 1 = 0",
+                  "WHERE p.size <> ALL ('{7}')", "WHERE p.size > ALL (ARRAY[0, -j.id])", "WHERE p.job IN (SELECT id FROM plain)",
+                  "WHERE NOT (p.size < 0 OR p.size IS NULL)", "WHERE j.id > 0 AND EXISTS (SELECT FROM plain o WHERE o.id = p.job)"):
         sql = f"SELECT j.id FROM plain j LEFT JOIN (TABLE payload LIMIT 9) p ON p.job = j.id {inner} FOR UPDATE OF p SKIP LOCKED"
         assert query(one, sql) == [(2,)], inner
+    for kept in ("p.size > 0 OR 1 = 1", "p.size <> ALL ('{}')", "p.size <> ALL (ARRAY['{}'::int[]])",
+                 "p.job NOT IN (SELECT id FROM done)", "p.job > ALL (SELECT id FROM done)",
+                 "EXISTS (SELECT count(*) FROM plain o WHERE o.id = p.job)", "NOT EXISTS (SELECT FROM plain o WHERE o.id = p.job)"):
+        sql = f"SELECT j.id FROM plain j LEFT JOIN (TABLE payload LIMIT 9) p ON p.job = j.id WHERE {kept} FOR UPDATE OF p SKIP LOCKED"
+        assert fails(one, sql, psycopg2.errors.LockNotAvailable), kept
     beside = "WITH w AS (SELECT random() + j.id AS v) SELECT job FROM payload, w WHERE job = j.id AND (SELECT v FROM w) > 0"
     assert query(one, f"SELECT job FROM plain j, LATERAL ({beside}) p WHERE job + 0 * random() > 1 FOR UPDATE OF p") == [(2,)]
-    query(holder, "ROLLBACK; DELETE FROM payload")
+    query(holder, "ROLLBACK")
 
-    for job, conn in enumerate((one, two), 1):
+    for conn in one, two:
         query(conn, "SET sherd.auto_retry = off; RESET lock_timeout")
+    five, claim = "SELECT job, size FROM payload WHERE size = 5", "FOR UPDATE SKIP LOCKED"
+    missing = "SELECT id FROM plain j LEFT JOIN {} p ON size = 5 WHERE id = {{}} AND job IS NULL "
+    for sql in (missing.format("payload") + claim, missing.format(f"({five} {claim})"),
+                missing.format(f"LATERAL ({five} AND job <> j.id ORDER BY job {claim})"),
+                missing.format("(SELECT job, size FROM plain JOIN payload ON job = id FOR SHARE OF plain SKIP LOCKED)"),
+                f"WITH f AS MATERIALIZED ({five} {claim}) " + missing.format("f") + "LIMIT 1"):
+        query(holder, "DELETE FROM payload")
+        for job, conn in enumerate((one, two), 1):
+            query(conn, "BEGIN")
+            assert query(conn, sql.format(job)) == [(job,)], sql
+        outcomes = [fails(conn, f"INSERT INTO payload VALUES ({job}, 5); COMMIT") for job, conn in enumerate((one, two), 1)]
+        assert outcomes == [False, True], (sql, outcomes)
+        query(two, "ROLLBACK")
+    for job, conn in enumerate((one, two), 1):  # With a LIMIT, a skipped row is no conflict.
         query(conn, "BEGIN")
-        assert query(conn, f"SELECT id FROM plain LEFT JOIN payload ON size = 5 WHERE id = {job} AND job IS NULL "
-                           "FOR UPDATE SKIP LOCKED") == [(job,)]
-    outcomes = [fails(conn, f"INSERT INTO payload VALUES ({job}, 5); COMMIT") for job, conn in enumerate((one, two), 1)]
-    assert outcomes == [False, True], outcomes
-    query(two, "ROLLBACK")
+        assert query(conn, f"SELECT id FROM (SELECT) q LEFT JOIN ({FREE.format(t='plain', more='ORDER BY id')}) f ON true") == [(job,)]
+    for job, conn in enumerate((one, two), 1):
+        query(conn, TAKE.format(t="plain") + f"WHERE id = {job}; COMMIT")
 
 
 def a_claim_runs_once(c):
