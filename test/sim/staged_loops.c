@@ -7,9 +7,13 @@
  *   leader    a leader that moves to another loop leads again afterwards
  *   named     a replica that moves remembers a descriptor that its node's map does not have yet
  *   old_disk  an older copy of a disk is refused, although loop 0 has written nothing since
+ *   old_state a state store from before the flush of a move is too old for the log
+ *
+ * SHERD_CASE can name the schedule instead, and SHERD_BUG plants a bug (planted_bugs.md).
  */
 #include "client.h"
 
+#include "base/buggify.h"
 #include "base/log.h"
 #include "base/metrics.h"
 #include "base/scoped.h"
@@ -17,9 +21,11 @@
 #include "group_impl.h"
 #include "loops_impl.h"
 #include "metadata/by_hand.h"
+#include "replication/state_age.h"
 #include "simulated/mem_disk.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <unistd.h>
 
 enum { ROWS = 64, SHARDS = 8, CPU_STEP_NS = 7000000 };
@@ -224,6 +230,19 @@ static void named(void)
     expect(r != NULL && r->named_epoch == epoch, "an older map could remove the replica now");
 }
 
+/* ---- old_state ---- */
+
+static void old_state(void)
+{
+    start(1, 2);
+    const struct cluster_node *n = &world.cluster.nodes[1];
+    uint64_t before = store_flush_number(n->state);
+    must(group_check_flush_number(n->log, 0, before));
+    on_first(move_from_second_loop);
+    must(group_check_flush_number(n->log, 0, store_flush_number(n->state)));
+    expect(status_consume(group_check_flush_number(n->log, 0, before)), "the old store passes");
+}
+
 /* ---- old_disk ---- */
 
 static void copy_store(struct store *from, struct mem_disk *disk, const char *name)
@@ -331,15 +350,18 @@ int main(int argc, char **argv)
     static const struct {
         const char *name;
         void (*run)(void);
-    } schedules[] = {{"even", even},     {"still", still}, {"deaf", deaf},
-                     {"leader", leader}, {"named", named}, {"old_disk", old_disk}};
+    } schedules[] = {{"even", even},          {"still", still}, {"deaf", deaf},
+                     {"leader", leader},      {"named", named}, {"old_disk", old_disk},
+                     {"old_state", old_state}};
     log_set_level(LOG_ERROR);
-    for (size_t i = 0; argc == 2 && i < sizeof(schedules) / sizeof(schedules[0]); i++) {
-        if (strcmp(argv[1], schedules[i].name) == 0) {
+    const char *name = argc == 2 ? argv[1] : getenv("SHERD_CASE"), *bug = getenv("SHERD_BUG");
+    bool is_valid = name != NULL && (bug == NULL || bug_set(bug, true));
+    for (size_t i = 0; is_valid && i < sizeof(schedules) / sizeof(schedules[0]); i++) {
+        if (strcmp(name, schedules[i].name) == 0) {
             schedules[i].run();
             _exit(0); /* The cluster is the process's to reclaim. */
         }
     }
-    (void)fprintf(stderr, "usage: staged_loops even|still|deaf|leader|named|old_disk\n");
+    (void)fprintf(stderr, "usage: staged_loops even|still|deaf|leader|named|old_disk|old_state\n");
     return 2;
 }
