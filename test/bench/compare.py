@@ -4,7 +4,7 @@
     test/bench/compare.py [--seconds N] [--rounds N] [--scale N] [--only NAME,...] [--against DIRECTORY]
 
 --against names the directory of the other build's binaries, which then stand where PostgreSQL does. A row whose throughput falls and
-whose server CPU rises by more than 5 % is marked "slower", and the exit status is 1.
+whose server CPU rises by more than 5 % is marked "slower", and the exit status is 3.
 
 Needs root (PostgreSQL runs as user postgres) and the packages of scripts/install-packages.sh --tests, for its rows also
 sysbench. Both systems have three nodes on loopback and share the cores with the load driver (pgbench, sysbench). The order
@@ -32,7 +32,7 @@ import psycopg2
 
 import large
 from systems import Postgres, Sherd, await_quiet, connect, in_turn, run, run_sysbench, sh, spread_text, sysbench_options
-from table import Table
+from table import SLOWER_STATUS, Table
 
 from server import await_that
 
@@ -265,7 +265,7 @@ def main():
                 commit_latency(sherd, a.rounds)
             if is_wanted("deadlock"):
                 deadlock_latency(sherd, a.rounds)
-    return 1 if slower else 0
+    return SLOWER_STATUS if slower else 0
 
 
 if __name__ == "__main__":

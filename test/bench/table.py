@@ -3,6 +3,7 @@ import os
 from collections.abc import Sequence
 
 FILE_VARIABLE = "SHERD_BENCH_TABLE"
+SLOWER_STATUS = 3  # A script's table is complete, and shows that this build is slower than another.
 
 
 class Table:
