@@ -1,4 +1,5 @@
-# Goes back to the old release, node by node, unless the upgrade is finished. First set sherd_version or sherd_build_dir back.
+# Goes back to the old release, node by node, unless the upgrade is finished. First set sherd_version, sherd_tarball or
+# sherd_build_dir back.
 #
 #   ansible-playbook rollback.yaml
 - name: See that there is a way back

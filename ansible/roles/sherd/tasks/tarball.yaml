@@ -46,9 +46,10 @@
         creates: "{{ sherd_release_dir }}/unpacked"
       when: not (ansible_check_mode and sherd_release_folder is changed)
 
+    # The service notes this file's checksum at its start, so any other tarball causes a restart.
     - name: Note that it was unpacked to the end
       ansible.builtin.copy:
-        content: ""
+        content: "{{ sherd_tarball_file.stat.checksum }}"
         dest: "{{ sherd_release_dir }}/unpacked"
         mode: "0644"
       when: not (ansible_check_mode and sherd_release_folder is changed)
