@@ -21,6 +21,7 @@ struct conf {
     yaml_document_t document;
     bool has_document;
     char *key;         /* of a document that conf_set() has made, else NULL */
+    const yaml_node_t *section; /* the mapping that is that key's value, if the key has no dot */
     struct conf *next; /* owned: the later settings, each of which hides its key in this one */
 };
 
@@ -178,6 +179,10 @@ struct status *conf_set(struct conf *c, const char *origin, const char *key, con
     buf_deinit(&text);
     TRY(st);
     setting->key = mem_strdup(key);
+    const yaml_node_t *root = yaml_document_get_root_node(&setting->document);
+    ASSERT(root->type == YAML_MAPPING_NODE);
+    const yaml_node_t *given = yaml_of(node_at(setting, root->data.mapping.pairs.start->value));
+    setting->section = dot == NULL && given->type == YAML_MAPPING_NODE ? given : NULL;
     while (c->next != NULL) {
         c = c->next;
     }
@@ -185,10 +190,32 @@ struct status *conf_set(struct conf *c, const char *origin, const char *key, con
     return NULL;
 }
 
+/* A mapping for a whole section replaces only the keys that it has. */
+static bool replaces(struct conf *setting, const char *key)
+{
+    const yaml_node_t *map = setting->section;
+    size_t len = strlen(setting->key);
+    if (map == NULL) {
+        return strcmp(setting->key, key) == 0;
+    }
+    if (strncmp(setting->key, key, len) != 0 || key[len] != '.') {
+        return false;
+    }
+    const yaml_node_pair_t *end = map->data.mapping.pairs.top;
+    for (const yaml_node_pair_t *p = map->data.mapping.pairs.start; p < end; p++) {
+        const yaml_node_t *name = yaml_of(node_at(setting, p->key));
+        if (name->type == YAML_SCALAR_NODE &&
+            strcmp((const char *)name->data.scalar.value, key + len + 1) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static bool is_hidden(const struct conf *c, const char *key)
 {
-    for (const struct conf *later = c->next; later != NULL; later = later->next) {
-        if (strcmp(later->key, key) == 0) {
+    for (struct conf *later = c->next; later != NULL; later = later->next) {
+        if (replaces(later, key)) {
             return true;
         }
     }

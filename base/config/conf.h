@@ -57,6 +57,7 @@ void conf_free(struct conf *c);
 
 /* Gives a dotted key a value that replaces the document's, and that of an earlier call. A value that
  * begins with [ or { is YAML, an empty one counts as not given, and any other is taken as it is.
+ * A mapping for a section sets each of its keys so.
  * Errors about it begin with `origin` instead of a file and a line. */
 struct status *conf_set(struct conf *c, const char *origin, const char *key,
                         const char *value) STATUS_MUST_CHECK;

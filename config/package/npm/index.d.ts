@@ -1,6 +1,6 @@
 export interface Options {
   /** Keys of the server's configuration, for example `{ 'sql.connections_max': 20 }`. */
-  settings?: Record<string, string | number | boolean | object>;
+  settings?: Record<string, string | number | boolean | object | null | undefined>;
 }
 
 export interface Database {

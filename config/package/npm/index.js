@@ -10,7 +10,7 @@ const STOP_TIMEOUT_MS = 30000;
 
 /** @type {import('./index').start} */
 function start({ settings = {} } = {}) {
-  const flags = Object.entries(settings).flatMap(([key, value]) => [
+  const flags = Object.entries(settings).filter(([, value]) => value != null).flatMap(([key, value]) => [
     '--set',
     `${key}=${typeof value === 'object' ? JSON.stringify(value) : value}`,
   ]);

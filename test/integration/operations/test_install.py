@@ -29,7 +29,7 @@ def ask(sherd, sql):
         cursor.execute(sql)
         return cursor.fetchone()[0]
 
-@pytest.mark.parametrize("sherd_settings", [{"sql.connections_max": 9, "audit.enabled": False,
+@pytest.mark.parametrize("sherd_settings", [{"sql": {"connections_max": 9}, "audit.enabled": False, "storage.key_file": None,
                                             "backup.directories": [pathlib.Path("/\\U0001f600")]}])
 def test_settings(sherd):
     assert ask(sherd, "CREATE TABLE t (); SHOW max_connections") == "9"
@@ -192,7 +192,7 @@ def tarball(to):
         maps = pathlib.Path(f"/proc/{c.pid(1)}/maps").read_text()
         expect("my sherd/lib/sherd/ossl-modules/legacy.so" in maps, "the provider of old ciphers is not its own")
         uses_own_spatial_libraries(c, "my sherd")
-    script = """require('./npm').start({ settings: { 'sql.connections_max': 9 } }).then(async (db) => {
+    script = """require('./npm').start({ settings: { 'sql.connections_max': 9, 'storage.key_file': undefined } }).then(async (db) => {
         console.log(require('child_process').execFileSync('psql', ['-XAtc', 'SHOW max_connections', db.url]).toString().trim());
         process.on('SIGINT', () => {});
         process.kill(0, 'SIGINT'); // Ctrl-C

@@ -399,6 +399,21 @@ static struct config *accept_settings(char *const *environment, const char *cons
     return c;
 }
 
+static void a_mapping_keeps_the_other_keys_of_its_section(void **state)
+{
+    (void)state;
+    struct config *c = accept_settings(
+        VARIABLES("SHERDD_RAFT_HEARTBEAT_MS=20", "SHERDD_BACKUP_DIRECTORIES=[a, b]"),
+        FLAGS("storage.key_file=keys", "raft.election_ms=900", "storage={\"gc_ttl\": \"2h\"}",
+              "raft={election_ms: 800}", "backup={directories: [c]}", "storage={}"));
+    assert_string_equal(c->key_file, "keys");
+    assert_int_equal(c->gc_ttl_s, 7200);
+    assert_int_equal(c->heartbeat_ms, 20);
+    assert_int_equal(c->election_ms, 800);
+    assert_int_equal(c->backup.directory_count, 1);
+    config_free(c);
+}
+
 static void the_stores_of_further_loops_are_counted(void **state)
 {
     (void)state;
@@ -548,6 +563,7 @@ int main(void)
         cmocka_unit_test(the_password_is_read_from_its_file),
         cmocka_unit_test(dev_is_one_node_with_all_roles),
         cmocka_unit_test(flags_override_variables_which_override_the_file),
+        cmocka_unit_test(a_mapping_keeps_the_other_keys_of_its_section),
         cmocka_unit_test(the_stores_of_further_loops_are_counted),
         cmocka_unit_test(variables_are_taken_as_people_write_them),
         cmocka_unit_test(a_data_directory_with_an_odd_name_stays_in_use),

@@ -86,11 +86,12 @@ def _text_of(value: object) -> str:
 def start(settings: Mapping[str, object] | None = None) -> Database:
     """Starts a server with an empty database, and returns when it accepts connections. It ends with this process at the latest.
 
-    settings has keys of the server's configuration, for example {"sql.connections_max": 20}.
+    settings has keys of the server's configuration, for example {"sql.connections_max": 20}. A value of None is left out.
     """
     command = [str(SERVER), "--temporary"]
     for key, value in (settings or {}).items():
-        command += ["--set", f"{key}={_text_of(value)}"]
+        if value is not None:
+            command += ["--set", f"{key}={_text_of(value)}"]
     log = tempfile.TemporaryFile("w+", errors="replace")  # Nobody would read a pipe, and a full one would stop the server.
     # In a session of its own, the server does not get the terminal's Ctrl-C.
     process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=log, text=True, start_new_session=True)
