@@ -34,7 +34,8 @@ set(data proj.db proj.ini BETA2007.gsb egm96_15.gtx ntf_r93.gsb nzgd2kgrid0005.g
 set(SHERD_PROJ_FILES) # For sql/spatial/grids.c, as the elements of an array.
 foreach(name ${data})
   file(SIZE ${top}/share/proj/${name} size)
-  string(APPEND SHERD_PROJ_FILES "{\"${name}\",${size}},")
+  file(SHA256 ${top}/share/proj/${name} digest)
+  string(APPEND SHERD_PROJ_FILES "{.name=\"${name}\",.size=${size},.sha256=\"${digest}\"},")
 endforeach()
 list(TRANSFORM data PREPEND ${top}/share/proj/)
 file(COPY ${data} DESTINATION ${SHERD_PROJ_DATA})

@@ -12,6 +12,8 @@ const char *spatial_grids_folder(void);
 bool spatial_grids_have(const char *path);
 /* Fails with 58P01 if a file of the list is missing or has another size. */
 struct status *spatial_grids_check(void) STATUS_MUST_CHECK;
+/* The same if one has other contents. A worker reads each file once, and a bad one again each time. */
+struct status *spatial_grids_check_contents(void) STATUS_MUST_CHECK;
 struct status *spatial_grids_bad_file(const char *path) STATUS_MUST_CHECK;
 
 /* The added grids as the arguments of a worker, after `skipped` others, and the reverse. */

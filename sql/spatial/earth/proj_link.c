@@ -132,6 +132,7 @@ static struct status *open_database(PJ_CONTEXT *context)
 struct status *proj_link_context(PJ_CONTEXT **out)
 {
     TRY(spatial_grids_check());
+    TRY(spatial_grids_check_contents());
     if (own_context == NULL) {
         PJ_CONTEXT *context = library.proj_context_create();
         if (context == NULL) {

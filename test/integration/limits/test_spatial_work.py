@@ -264,6 +264,10 @@ def grids():
         folder.mkdir()
         (folder / "egm08_25.gtx").write_bytes(struct.pack(">4d2i4f", 49, 9, 2, 2, 2, 2, *[48] * 4))
         conn = s.start().connect()
+        intact = (folder / "egm08_25.gtx").read_bytes()
+        (folder / "egm08_25.gtx").write_bytes(intact[:-4] + bytes(4))
+        expect(sqlstate(conn, f"SELECT ST_Transform({high}, 9518)") == "58P01", "the grid has changed since the start")
+        (folder / "egm08_25.gtx").write_bytes(intact)
         expect(not warnings(high, 9518) and run(conn, f"SELECT ST_Z(ST_Transform({high}, 9518))") == [(52,)], "the grid is used")
         expect(sqlstate(conn, f"INSERT INTO t VALUES ({high})") == "55000", "an index was built without the grid")
         run(conn, "REINDEX TABLE t")
@@ -287,7 +291,8 @@ def damaged_installation():
         conn, grid = s.start().connect(), top / "share/sherd/proj/BETA2007.gsb"
         os.unlink(s.binary)  # An upgrade replaces the program before the first worker starts.
         pathlib.Path(s.binary).write_text("the next release")
-        for damage in (lambda: os.truncate(grid, 1000), grid.unlink):
+        zeroed = grid.read_bytes()[:28672] + bytes(4096) + grid.read_bytes()[32768:]
+        for damage in (lambda: grid.write_bytes(zeroed), lambda: os.truncate(grid, 1000), grid.unlink):
             damage()
             for sql in ("SELECT ST_Transform(g, 31467) FROM t", "SELECT * FROM sherd_check('t')"):
                 expect(sqlstate(conn, sql) == "58P01", sql)
