@@ -65,7 +65,8 @@ struct status *crypto_cipher(struct cipher c, struct slice in, const char *failu
     struct status *st = unless(ok, "Cipher cannot be initialized");
     if (st != NULL && !OSSL_PROVIDER_available(library, "legacy")) {
         st = status_hint(st, "Blowfish, CAST5 and DES need OpenSSL's ossl-modules/legacy.so, which "
-                             "could not be loaded. The tarball has it in lib/sherd.");
+                             "could not be loaded. The tarball has it in lib/sherd. Restart the "
+                             "node once the file is there.");
     }
     TRY(st);
     buf_reserve(out, in.len + (size_t)2 * EVP_MAX_BLOCK_LENGTH);
