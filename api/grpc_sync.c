@@ -366,12 +366,14 @@ static struct status *cannot_connect(const struct grpc_sync *c)
 {
     return status_hint(
         status_sql(UNAVAILABLE, "08001", "cannot connect to %s", c->address),
-        "Check that this is the node's gRPC port (7433 by default), and not its SQL port. %s",
-        c->has_tls ? "If the server is running, check that its certificate names this host, and "
-                     "that the same certificate authority has signed the certificates of both sides, "
-                     "and has not revoked the server's."
-                   : "If the server uses TLS, name its certificate authority with --certs DIR, or "
-                     "with ca_file in the SDK.");
+        "Check that this is the node's gRPC port (7433 by default), and not its SQL port, and that "
+        "the host name can be resolved. %s",
+        c->has_tls
+            ? "If the server is running, check that its certificate names this host, and "
+              "that the same certificate authority has signed the certificates of both sides, "
+              "and has not revoked the server's."
+            : "If the server uses TLS, name its certificate authority with --certs DIR, or "
+              "with ca_file in the SDK.");
 }
 
 /* Returns the state of the channel. If that is not settled, `op` completes when it changes. */

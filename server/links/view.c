@@ -6,14 +6,15 @@
 #define REPORT_EVERY 10 /* heartbeats, for the delays of good links */
 
 /* Both transports give the words of the operating system or of a library. */
-static Sherd__V1__LinkCause cause_of(const struct link_peer *p, unsigned port)
+static Sherd__V1__LinkCause reported_cause(const struct link_peer *p, unsigned port)
 {
     static const struct {
         const char *words;
         Sherd__V1__LinkCause cause;
     } causes[] = {
         {"resol", SHERD__V1__LINK_CAUSE__LINK_CAUSE_NAME_LOOKUP},
-        {"unknown node or service", SHERD__V1__LINK_CAUSE__LINK_CAUSE_NAME_LOOKUP},
+        {"service not known", SHERD__V1__LINK_CAUSE__LINK_CAUSE_NAME_LOOKUP},
+        {"no address associated", SHERD__V1__LINK_CAUSE__LINK_CAUSE_NAME_LOOKUP},
         {"temporary failure", SHERD__V1__LINK_CAUSE__LINK_CAUSE_NAME_LOOKUP},
         {"timed out", SHERD__V1__LINK_CAUSE__LINK_CAUSE_SILENT},
         {"TLS with", SHERD__V1__LINK_CAUSE__LINK_CAUSE_CERTIFICATE},
@@ -35,6 +36,14 @@ static Sherd__V1__LinkCause cause_of(const struct link_peer *p, unsigned port)
         }
     }
     return SHERD__V1__LINK_CAUSE__LINK_CAUSE_SILENT;
+}
+
+/* Both ports have the same host name, and gRPC's own resolver can take long to give up. */
+static Sherd__V1__LinkCause cause_of(const struct link_peer *p, unsigned port)
+{
+    Sherd__V1__LinkCause of_raft = reported_cause(p, PORT_RAFT);
+    return of_raft == SHERD__V1__LINK_CAUSE__LINK_CAUSE_NAME_LOOKUP ? of_raft
+                                                                    : reported_cause(p, port);
 }
 
 static bool is_bad(const Sherd__V1__LinkStatus *x)
