@@ -11,7 +11,6 @@ import selectors
 import signal
 import subprocess
 import sys
-import tempfile
 import threading
 import urllib.parse
 from collections.abc import Mapping
@@ -92,7 +91,8 @@ def start(settings: Mapping[str, object] | None = None) -> Database:
     for key, value in (settings or {}).items():
         if value is not None:
             command += ["--set", f"{key}={_text_of(value)}"]
-    log = tempfile.TemporaryFile("w+", errors="replace")  # Nobody would read a pipe, and a full one would stop the server.
+    # Nobody would read a pipe, and a full one would stop the server. A file in a full TMPDIR would lose the reason of a failed start.
+    log = os.fdopen(os.memfd_create("sherdd-messages"), "w+", errors="replace")
     # In a session of its own, the server does not get the terminal's Ctrl-C.
     process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=log, text=True, start_new_session=True)
     try:
