@@ -3,7 +3,8 @@
  *
  * A file lists its changes up to some year and ends with a rule for all later ones. The names are
  * listed once, a file is read once, when it is first asked for, and kept: tzdata has some hundreds
- * of them, a few kilobytes each. A name that is no file may be a rule.
+ * of them, a few kilobytes each. A name that is no file may be a rule. A failure to list or
+ * to read is never kept, and never taken for the absence of a zone.
  */
 #include "base/zone.h"
 
@@ -52,25 +53,34 @@ static struct {
     int count, cap;
 } known = {.lock = PTHREAD_MUTEX_INITIALIZER};
 
-static char own_folder[PATH_MAX]; /* the tarball's copy of tzdata, if the system has none */
-
-static void find_own_folder(void)
+/* The tarball's copy of tzdata serves if the system has none. It is looked for each time, because the
+ * installation may be moved. */
+static const char *folder(char room[PATH_MAX])
 {
-    if (access(FOLDER "/Europe/London", R_OK) == 0 ||
-        !installation_find("share/sherd/zoneinfo", own_folder)) {
-        own_folder[0] = '\0';
-    }
-}
-
-static const char *folder(void)
-{
-    static pthread_once_t once = PTHREAD_ONCE_INIT;
     const char *f = getenv("TZDIR"); /* as the C library has it */
     if (f != NULL && f[0] == '/') {
         return f;
     }
-    pthread_once(&once, find_own_folder);
-    return own_folder[0] != '\0' ? own_folder : FOLDER;
+    bool is_own = access(FOLDER "/Europe/London", R_OK) != 0 &&
+                  installation_find("share/sherd/zoneinfo", room);
+    return is_own ? room : FOLDER;
+}
+
+/* A path that is too long becomes empty, and so names no file. */
+static void path_of(const char *name, char out[PATH_MAX])
+{
+    char room[PATH_MAX];
+    if (snprintf(out, PATH_MAX, "%s/%s", folder(room), name) >= PATH_MAX) {
+        out[0] = '\0';
+    }
+}
+
+static struct status *unreadable(const char *sqlstate, const char *path, const char *why)
+{
+    return status_hint(
+        status_sql(IO, sqlstate, "could not read time zone data \"%s\": %s", path, why),
+        "Remove the cause on this node, for example by installing tzdata or the server again. "
+        "The node then needs no restart.");
 }
 
 /* ---- the calendar, from 1970-01-01 ---- */
@@ -357,7 +367,10 @@ static bool file_parse(struct slice bytes, struct zone_file *f)
     }
     struct slice rest = read_raw(&r, reader_left(&r));
     const uint8_t *end = rest.len > 1 ? memchr(rest.data + 1, '\n', rest.len - 1) : NULL;
-    if (end != NULL && end > rest.data + 1 && end - rest.data < 100) {
+    if (end == NULL) {
+        return false; /* cut off within the rule */
+    }
+    if (end > rest.data + 1 && end - rest.data < 100) {
         char text[100];
         size_t len = (size_t)(end - rest.data) - 1;
         memcpy(text, rest.data + 1, len);
@@ -375,30 +388,26 @@ static void file_free(struct zone_file *f)
     mem_free(f);
 }
 
-static struct slice file_read(const char *path)
+/* Returns 0 or an errno, which is EISDIR for all that is no regular file. The caller frees *out. */
+static int file_read(const char *path, struct slice *out)
 {
-    struct slice none = {0};
     int fd = open(path, O_RDONLY | O_CLOEXEC);
-    struct stat st;
     if (fd < 0) {
-        return none;
+        return errno;
     }
-    if (fstat(fd, &st) != 0 || !S_ISREG(st.st_mode) || st.st_size < 44 ||
-        st.st_size > FILE_SIZE_MAX) {
-        close(fd);
-        return none;
-    }
-    uint8_t *data = mem_alloc((size_t)st.st_size);
+    struct stat st;
+    int error = fstat(fd, &st) != 0 ? errno : S_ISREG(st.st_mode) ? 0 : EISDIR;
+    size_t size = error != 0 ? 0 : st.st_size < FILE_SIZE_MAX ? (size_t)st.st_size : FILE_SIZE_MAX;
+    uint8_t *data = mem_alloc(size + 1);
     size_t len = 0;
-    while (len < (size_t)st.st_size) {
-        ssize_t n = read(fd, data + len, (size_t)st.st_size - len);
-        if (n <= 0 && errno != EINTR) {
-            break;
-        }
+    for (ssize_t n = 1; error == 0 && n != 0 && len < size;) {
+        n = read(fd, data + len, size - len);
+        error = n < 0 && errno != EINTR ? errno : 0;
         len += n > 0 ? (size_t)n : 0;
     }
     close(fd);
-    return slice_make(data, len);
+    *out = slice_make(data, len);
+    return error;
 }
 
 static void add_entry(const char *name)
@@ -410,14 +419,22 @@ static void add_entry(const char *name)
     known.entries[known.count++] = (struct entry){.name = mem_strdup(name)};
 }
 
-static void list_folder(const char *prefix, int depth)
+static struct status *list_folder(const char *prefix, int depth)
 {
-    char path[4096];
-    if (snprintf(path, sizeof path, "%s/%s", folder(), prefix) >= (int)sizeof path) {
-        return;
-    }
+    char path[PATH_MAX];
+    path_of(prefix, path);
     DIR *d = opendir(path);
-    for (struct dirent *e; d != NULL && (e = readdir(d)) != NULL;) {
+    if (d == NULL) {
+        return unreadable("58030", path, strerror(errno));
+    }
+    struct status *st = NULL;
+    while (st == NULL) {
+        errno = 0;
+        const struct dirent *e = readdir(d);
+        if (e == NULL) {
+            st = errno != 0 ? unreadable("58030", path, strerror(errno)) : NULL;
+            break;
+        }
         char name[ZONE_NAME_MAX + 1];
         int n =
             snprintf(name, sizeof name, "%s%s%s", prefix, prefix[0] != '\0' ? "/" : "", e->d_name);
@@ -425,14 +442,15 @@ static void list_folder(const char *prefix, int depth)
             continue;
         }
         if (e->d_type == DT_DIR && depth < 4) {
-            list_folder(name, depth + 1);
+            st = list_folder(name, depth + 1);
         } else if (e->d_type != DT_DIR) {
             add_entry(name);
         }
     }
-    if (d != NULL) {
-        closedir(d);
-    }
+    closedir(d);
+    return st == NULL && depth == 0 && known.count == 0
+               ? unreadable("58030", path, "the directory is empty")
+               : st;
 }
 
 static int by_name(const void *a, const void *b)
@@ -440,87 +458,118 @@ static int by_name(const void *a, const void *b)
     return strcasecmp(((const struct entry *)a)->name, ((const struct entry *)b)->name);
 }
 
-static void read_entry(struct entry *e)
+/* Whether only a file of tzdata can have this name, even if it also reads as a rule. */
+static bool needs_file(const char *name)
 {
-    char path[4096];
-    struct slice bytes = {0};
-    e->is_read = true;
-    const char *name = e->target != NULL ? e->target : e->name;
-    if (snprintf(path, sizeof path, "%s/%s", folder(), name) < (int)sizeof path) {
-        bytes = file_read(path);
+    static const char *const like_rules[] = {"EST5EDT", "CST6CDT", "MST7MDT", "PST8PDT"};
+    for (size_t i = 0; i < sizeof like_rules / sizeof *like_rules; i++) {
+        if (strcasecmp(name, like_rules[i]) == 0) {
+            return true;
+        }
     }
+    return strchr(name, '/') != NULL && strchr(name, ',') == NULL;
+}
+
+/* The folder also has text files such as zone.tab, and zones with leap seconds. */
+static bool is_other_file(const char *name, struct slice bytes)
+{
+    return strncmp(name, "right/", strlen("right/")) == 0 ||
+           (!needs_file(name) && bytes.len > 4 && memcmp(bytes.data, "TZif", 4) != 0 &&
+            memchr(bytes.data, 0, bytes.len) == NULL);
+}
+
+static struct status *read_entry(struct entry *e)
+{
+    char path[PATH_MAX];
+    path_of(e->target != NULL ? e->target : e->name, path);
+    struct slice bytes = {0};
+    int error = file_read(path, &bytes);
     struct zone_file *f = MEM_NEW(struct zone_file);
-    if (bytes.len > 0 && file_parse(bytes, f)) {
+    if (error == 0 && file_parse(bytes, f)) {
         e->file = f;
     } else {
         file_free(f);
     }
+    e->is_read =
+        e->file != NULL || error == EISDIR || (error == 0 && is_other_file(e->name, bytes));
     mem_free((void *)(uintptr_t)bytes.data);
-}
-
-static FILE *open_source(void)
-{
-    char path[4096];
-    bool fits = snprintf(path, sizeof path, "%s/tzdata.zi", folder()) < (int)sizeof path;
-    return fits ? fopen(path, "re") : NULL;
+    if (e->is_read) {
+        return NULL;
+    }
+    struct stat link;
+    bool is_left_out = error == ENOENT && (e->target != NULL || lstat(path, &link) == 0);
+    return unreadable(is_left_out ? "58P01" : "58030", path,
+                      error != 0 ? strerror(error) : "the file is damaged");
 }
 
 /* Debian 13 and Ubuntu have no files for old names such as Asia/Calcutta, which Java still uses.
- * The source of the files, tzdata.zi, has them all, in lines "L Asia/Kolkata Asia/Calcutta". The
- * entries must be sorted. */
-static void list_links(void)
+ * The source of the files, tzdata.zi, has them all, in lines "L Asia/Kolkata Asia/Calcutta". Its
+ * lines "Z Asia/Kolkata ..." add the zones whose files are missing just now. The entries must be
+ * sorted. */
+static struct status *list_source(void)
 {
     size_t file_count = (size_t)known.count;
-    FILE *f = open_source();
+    char path[PATH_MAX];
+    path_of("tzdata.zi", path);
+    FILE *f = fopen(path, "re");
     if (f == NULL) {
-        return;
+        return errno == ENOENT ? NULL : unreadable("58030", path, strerror(errno));
     }
     for (char line[256]; fgets(line, sizeof line, f) != NULL;) {
         char target[sizeof line], name[sizeof line];
-        if (line[0] == 'L' && sscanf(line, "L %255s %255s", target, name) == 2 &&
-            strlen(name) <= ZONE_NAME_MAX &&
+        bool is_link = line[0] == 'L' && sscanf(line, "L %255s %255s", target, name) == 2;
+        bool is_zone =
+            line[0] == 'Z' && sscanf(line, "Z %255s", name) == 1 && strchr(name, '/') != NULL;
+        if ((is_link || is_zone) && strlen(name) <= ZONE_NAME_MAX &&
             bsearch(&(struct entry){.name = name}, known.entries, file_count, sizeof(struct entry),
                     by_name) == NULL) {
             add_entry(name);
-            known.entries[known.count - 1].target = mem_strdup(target);
+            known.entries[known.count - 1].target = mem_strdup(is_link ? target : name);
         }
     }
+    struct status *st = ferror(f) ? unreadable("58030", path, strerror(errno)) : NULL;
     (void)fclose(f);
+    return st;
 }
 
-static void list_once(void)
+static struct status *list_once(void)
 {
-    if (!known.is_listed) {
-        known.is_listed = true;
-        list_folder("", 0);
-        if (known.count > 0) {
-            qsort(known.entries, (size_t)known.count, sizeof(struct entry), by_name);
-            list_links();
-            qsort(known.entries, (size_t)known.count, sizeof(struct entry), by_name);
-        }
+    if (known.is_listed) {
+        return NULL;
     }
+    while (known.count > 0) { /* left by an attempt that failed */
+        known.count--;
+        mem_free(known.entries[known.count].name);
+        mem_free(known.entries[known.count].target);
+    }
+    TRY(list_folder("", 0));
+    qsort(known.entries, (size_t)known.count, sizeof(struct entry), by_name);
+    TRY(list_source());
+    qsort(known.entries, (size_t)known.count, sizeof(struct entry), by_name);
+    known.is_listed = true;
+    return NULL;
 }
 
 /* The entry of a zone that has a file, or NULL. Such an entry never changes again. */
-static const struct entry *entry_find(char *name)
+static struct status *entry_find(char *name, const struct entry **out)
 {
     struct entry key = {.name = name};
     pthread_mutex_lock(&known.lock);
-    list_once();
-    struct entry *e = known.count > 0 ? bsearch(&key, known.entries, (size_t)known.count,
-                                                sizeof(struct entry), by_name)
-                                      : NULL;
+    struct status *st = list_once();
+    struct entry *e = st == NULL ? bsearch(&key, known.entries, (size_t)known.count,
+                                           sizeof(struct entry), by_name)
+                                 : NULL;
     if (e != NULL && !e->is_read) {
-        read_entry(e);
+        st = read_entry(e);
     }
-    e = e != NULL && e->file != NULL ? e : NULL;
+    *out = e != NULL && e->file != NULL ? e : NULL;
     pthread_mutex_unlock(&known.lock);
-    return e;
+    return st;
 }
 
 /* Puts the spelling of tzdata into name. A statement may ask for each row, so the zones that a
  * thread has used last are found without the lock. */
-static const struct zone_file *file_find(char *name)
+static struct status *file_find(char *name, const struct zone_file **out)
 {
     enum { RECENT = 4 };
     static _Thread_local const struct entry *recent[RECENT];
@@ -530,23 +579,25 @@ static const struct zone_file *file_find(char *name)
         e = recent[i] != NULL && strcasecmp(recent[i]->name, name) == 0 ? recent[i] : NULL;
     }
     if (e == NULL) {
-        e = entry_find(name);
+        TRY(entry_find(name, &e));
         if (e == NULL) {
             return NULL;
         }
         recent[misses++ % RECENT] = e;
     }
     memcpy(name, e->name, strlen(name));
-    return e->file;
+    *out = e->file;
+    return NULL;
 }
 
 /* ---- zones ---- */
 
-bool zone_find(struct slice name, struct zone *out)
+struct status *zone_find(struct slice name, struct zone *out, bool *out_is_found)
 {
     char text[ZONE_NAME_MAX + 1];
+    *out_is_found = false;
     if (name.len == 0 || name.len > ZONE_NAME_MAX || memchr(name.data, 0, name.len) != NULL) {
-        return false;
+        return NULL;
     }
     memcpy(text, name.data, name.len);
     text[name.len] = '\0';
@@ -556,18 +607,25 @@ bool zone_find(struct slice name, struct zone *out)
             out->name[i] = out->rule.standard.abbreviation[i] =
                 (char)(text[i] >= 'a' ? text[i] - 32 : text[i]);
         }
-        return true;
+        *out_is_found = true;
+        return NULL;
     }
-    out->file = file_find(text);
+    struct status *st = file_find(text, &out->file);
     if (out->file != NULL) {
         memcpy(out->name, text, sizeof(text));
-        return true;
+        *out_is_found = true;
+        return NULL;
     }
     for (char *c = text; *c != '\0'; c++) {
         *c = (char)(*c >= 'a' && *c <= 'z' ? *c - 32 : *c);
     }
     memcpy(out->name, text, sizeof(out->name));
-    return rule_parse(text, &out->rule);
+    *out_is_found = (st == NULL || !needs_file(text)) && rule_parse(text, &out->rule);
+    if (*out_is_found) {
+        status_free(st);
+        return NULL;
+    }
+    return st;
 }
 
 void zone_fixed(int32_t offset_s, struct zone *out)
@@ -678,18 +736,20 @@ bool zone_is_utc(const struct zone *z)
            s->offset_s == 0 && strcmp(s->abbreviation, "UTC") == 0;
 }
 
-const char *zone_name_at(int i)
+struct status *zone_name_at(int i, const char **out)
 {
     pthread_mutex_lock(&known.lock);
-    list_once();
-    const char *name = i < known.count ? known.entries[i].name : NULL;
+    struct status *st = list_once();
+    *out = st == NULL && i < known.count ? known.entries[i].name : NULL;
     pthread_mutex_unlock(&known.lock);
-    return name;
+    return st;
 }
 
 void zone_data_version(char out[ZONE_VERSION_MAX])
 {
-    FILE *f = open_source();
+    char path[PATH_MAX];
+    path_of("tzdata.zi", path);
+    FILE *f = fopen(path, "re");
     if (f == NULL || fscanf(f, "# version %31[a-z0-9.-]", out) != 1) {
         out[0] = '\0';
     }

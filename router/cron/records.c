@@ -39,8 +39,13 @@ static const char *normal_form(struct arena *a, const char *name, const char *st
 {
     const struct setting_def *def = setting_find(name);
     char *checked = NULL;
-    if (stored == NULL || status_consume(setting_check(def, name, stored, def->value, &checked))) {
+    if (stored == NULL) {
         return def->value;
+    }
+    struct status *st = setting_check(def, name, stored, def->value, &checked);
+    bool is_unreadable = status_is(st, STATUS_IO); /* The value is not at fault. */
+    if (status_consume(st)) {
+        return is_unreadable ? arena_strdup(a, stored) : def->value;
     }
     const char *value = arena_strdup(a, checked);
     mem_free(checked);
@@ -97,6 +102,18 @@ static bool has_keys(struct router *r, const char *prefix)
     bool has = false;
     meta_scan(r->meta, slice_str(prefix), see_any, &has);
     return has;
+}
+
+/* A zone that this node cannot read just now must not make a schedule's next run "never". */
+static struct status *check_zone(const char *name)
+{
+    struct zone zone;
+    struct status *st = setting_read_zone(name, &zone);
+    if (status_is(st, STATUS_IO)) {
+        return st;
+    }
+    status_free(st);
+    return NULL;
 }
 
 /* 0: never. */
@@ -172,8 +189,13 @@ static struct status *reconcile(struct fiber *f, struct active_job *job)
 {
     struct router *r = job->router;
     TRY(fiber_sleep(f, ms_to_ns(RECONCILE_MS)));
-    struct status *st =
-        job->held.job_id == KIND(TTL) ? ttl_synchronize(f, r) : jobs_synchronize(f, r);
+    SCOPED_ARENA(a);
+    struct catalog *c = catalog_current(r->catalog);
+    struct status *st = check_zone(cron_setting(c, a, "cron.timezone"));
+    catalog_unref(c);
+    if (st == NULL) {
+        st = job->held.job_id == KIND(TTL) ? ttl_synchronize(f, r) : jobs_synchronize(f, r);
+    }
     job->again_ms = st != NULL ? 1 : 0;
     if (st != NULL && !error_is_transient(st) && !r->is_closing && !router_is_draining(r)) {
         LOGW("schedule", "cannot bring the schedules up to date: %s", st->message);
@@ -260,6 +282,7 @@ static struct status *claim(struct fiber *f, struct active_job *job)
         if (late_ms < 0) {
             return status_new(CONFLICT, "the run is not due by the cluster's clock");
         }
+        TRY(check_zone(x->zone));
         /* An interval does not drift by the time that it takes to notice a run. */
         int64_t in_step_ms = next_due_ms(x, x->due_ms);
         x->due_ms = in_step_ms > now_ms ? in_step_ms : next_due_ms(x, now_ms);

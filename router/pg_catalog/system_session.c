@@ -396,12 +396,23 @@ FILL(pg_timezone_names)
 {
     struct row_maker m;
     rows_begin(&m, x, rows, "pg_catalog", "pg_timezone_names");
-    for (int i = 0; zone_name_at(i) != NULL; i++) {
+    for (int i = 0;; i++) {
+        const char *name;
+        TRY(zone_name_at(i, &name));
+        if (name == NULL) {
+            break;
+        }
         struct zone zone;
+        bool is_found;
         TRY(i % 16 == 0 ? fiber_yield(f) : NULL); /* the first time each is a file to read */
-        if (zone_find(slice_str(zone_name_at(i)), &zone)) {
+        struct status *st = zone_find(slice_str(name), &zone, &is_found);
+        if (st != NULL && strcmp(st->sqlstate, "58P01") != 0) { /* Hosts may leave out zones. */
+            return st;
+        }
+        status_free(st);
+        if (is_found) {
             struct zone_span now = zone_at(&zone, x->txn_now_us / 1000000 + UNIX_SECONDS_2000);
-            put_text(&m, zone_name_at(i));
+            put_text(&m, name);
             put_copy(&m, now.abbreviation);
             put_datum(&m, interval_datum(m.a, &(struct interval){.us = now.offset_s * 1000000LL}));
             put_bool(&m, now.is_dst);

@@ -167,8 +167,9 @@ void sharing_read_alike(const struct plan *generic, bool also_prints, struct typ
     }
     /* A named zone keeps the plan from assuming that the session has the shards' formats. */
     if (!was_default && type_io_key(io) == 0) {
-        bool is_found = zone_find(slice_str("UTC"), room);
-        ASSERT(is_found);
+        bool is_found;
+        struct status *st = zone_find(slice_str("UTC"), room, &is_found);
+        ASSERT(st == NULL && is_found);
         io->zone = room;
     }
 }

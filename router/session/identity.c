@@ -34,8 +34,28 @@ struct status *identity_may_connect(const struct catalog *c, const Sherd__V1__Ro
                : NULL;
 }
 
-static void take_stored(struct session *s, const struct catalog *c, bool is_again)
+/* Takes st, the failure of a stored setting. A bad value must not lock the role out. But if the cause
+ * is on this node, the session would silently behave unlike those of the other nodes. */
+static struct status *leave_out(struct session *s, struct status *st, const char *name,
+                                const char *owner, bool is_again)
 {
+    if (strncmp(st->sqlstate, "58", 2) == 0 || strncmp(st->sqlstate, "53", 2) == 0) {
+        return status_wrap(st, "could not apply the %s's setting \"%s\"", owner, name);
+    }
+    LOGW("sql", "the %s's setting \"%s\" is left out for role \"%s\" in database \"%s\": %s", owner,
+         name, s->user, s->database, st->message);
+    if (!is_again) {
+        buf_printf(&s->identity.left_out, "%s%s", st->sqlstate, st->message);
+        buf_put_u8(&s->identity.left_out, 0);
+    }
+    status_free(st);
+    return NULL;
+}
+
+static struct status *take_stored(struct session *s, const struct catalog *c, bool is_again)
+{
+    static const char *const owners[] = {"cluster", "database", "role", "role"};
+    struct status *failure = NULL;
     for (int k = 0; k < 4; k++) { /* the most particular last */
         const Sherd__V1__AccessDesc *d =
             catalog_access(c, (struct access_id){ACL_SETTINGS, k >= 2 ? s->identity.login : 0, 0,
@@ -51,20 +71,35 @@ static void take_stored(struct session *s, const struct catalog *c, bool is_agai
                 st = is_who ? session_set(s, slice_str(name), slice_str(value))
                             : settings_take_stored(s, name, value);
             }
-            if (st != NULL) { /* it must not lock the role out */
-                LOGW("sql", "a setting of role \"%s\" is left out: %s", s->user, st->message);
-                status_free(st);
-            }
+            st = st != NULL ? leave_out(s, st, name, owners[k], is_again) : NULL;
             mem_free(name);
+            status_free(failure != NULL ? st : NULL);
+            failure = failure != NULL ? failure : st;
         }
     }
+    return failure;
 }
 
-void identity_begin(struct session *s, const struct catalog *c, const Sherd__V1__RoleDesc *role)
+struct status *identity_begin(struct session *s, const struct catalog *c,
+                              const Sherd__V1__RoleDesc *role)
 {
     s->identity.login = role->oid;
-    take_stored(s, c, false);
+    struct status *st = take_stored(s, c, false);
     (void)identity_of(s, c);
+    return st;
+}
+
+void identity_warn(struct session *s)
+{
+    enum { SQLSTATE_LEN = 5 };
+    const struct buf *all = &s->identity.left_out;
+    for (size_t at = 0; at < all->len;) {
+        const char *text = (const char *)all->data + at;
+        char sqlstate[SQLSTATE_LEN + 1] = "";
+        memcpy(sqlstate, text, SQLSTATE_LEN);
+        session_notice(s, status_sql(INVALID, sqlstate, "%s", text + SQLSTATE_LEN), "WARNING");
+        at += strlen(text) + 1;
+    }
 }
 
 void identity_reload(struct session *s)
@@ -73,8 +108,15 @@ void identity_reload(struct session *s)
     if (s->state == STATE_IDLE && s->sink != NULL &&
         meta_revision(s->router->meta) >= s->identity.reload_at) {
         s->identity.reload_at = 0;
+        char *zone = mem_strdup(session_setting(s, "timezone"));
         settings_forget_stored(s);
-        take_stored(s, c, true);
+        struct status *st = take_stored(s, c, true);
+        if (st != NULL) {
+            LOGW("sql", "a session keeps its time zone: %s", st->message);
+            status_free(st);
+            status_consume(settings_take_stored(s, "timezone", zone));
+        }
+        mem_free(zone);
     }
     catalog_unref(c);
 }

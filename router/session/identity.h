@@ -35,14 +35,21 @@ struct session_identity {
     struct buf written; /* ids of the tables that the running statement may write */
     bool hides_values;  /* it writes rows that it may not read: errors do not show them */
     bool takes_rights;  /* its transaction takes some from somebody */
+    struct buf
+        left_out; /* why stored settings were left out at login, each as SQLSTATE, message and NUL */
 };
 
 /* LOGIN and CONNECT. */
 struct status *identity_may_connect(const struct catalog *c, const Sherd__V1__RoleDesc *role,
                                     const Sherd__V1__DatabaseDesc *db) STATUS_MUST_CHECK;
-/* Of a new session: takes what ALTER ROLE and ALTER DATABASE have set. */
-void identity_begin(struct session *s, const struct catalog *c, const Sherd__V1__RoleDesc *role);
-/* After pg_reload_conf(): takes them anew, if it is between two transactions. */
+/* Of a new session: takes what ALTER ROLE and ALTER DATABASE have set. It fails if this node lacks
+ * the files or resources for a setting. */
+struct status *identity_begin(struct session *s, const struct catalog *c,
+                              const Sherd__V1__RoleDesc *role) STATUS_MUST_CHECK;
+/* Tells the client of those that were left out as invalid. */
+void identity_warn(struct session *s);
+/* After pg_reload_conf(): takes them anew, if it is between two transactions. If this node cannot
+ * read the new time zone, the session keeps its present one. */
 void identity_reload(struct session *s);
 const struct session_identity *identity_of(struct session *s, const struct catalog *c);
 struct authority identity_authority(struct session *s, const struct catalog *c);

@@ -168,13 +168,18 @@ static struct status *open_session(struct fiber *f, struct router *r,
     list_push_back(&r->sessions, &s->link);
     r->session_count++;
     usage_of_database(r, db->id)->sessions += is_client;
-    identity_begin(s, c, role);
+    st = identity_begin(s, c, role);
     tenant_open(s);
     if (o->application_name.len > 0) {
         status_consume(session_set(s, slice_str("application_name"), o->application_name));
     }
     resolve_search_path(s, c);
     catalog_unref(c);
+    if (st != NULL) {
+        LOGW("login", "from %s: %s", s->client, st->message);
+        session_close(f, s);
+        return st;
+    }
     *out = s;
     return NULL;
 }
@@ -258,6 +263,7 @@ void session_free(struct session *s)
     mem_free(s->savepoints);
     arena_destroy(s->bind_arena);
     buf_deinit(&s->identity.written);
+    buf_deinit(&s->identity.left_out);
     mem_free(s->user);
     mem_free(s->database);
     mem_free(s->client);

@@ -81,8 +81,9 @@ enum time_unit unit_of_word(struct slice word);
 /* As extract() and date_trunc() take it. */
 enum time_unit unit_of_field(struct slice word);
 
-/* "EST", "msk". False: unknown. */
-bool zone_abbreviation(struct slice word, struct named_zone *out);
+/* "EST", "msk". It fails as zone_find() does. */
+struct status *zone_abbreviation(struct slice word, struct named_zone *out,
+                                 bool *out_is_found) STATUS_MUST_CHECK;
 /* "+02", "-03:30", "+00:53:28": east of UTC. */
 void offset_format(int32_t offset_s, struct buf *out);
 
@@ -108,6 +109,7 @@ enum parse_result {
     PARSE_ZONE,
     PARSE_NO_NOW,
     PARSE_UNKNOWN_ZONE,
+    PARSE_UNREADABLE_ZONE,
 };
 
 /* ---- tokens (datetime_token.c) ---- */

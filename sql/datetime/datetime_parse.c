@@ -185,6 +185,7 @@ struct parsed {
     bool is_bc, is_two_digit_year, has_text_month, is_julian;
     bool lacks_now;        /* the text is fine, but today is not known */
     enum word_kind before; /* WORD_JULIAN, WORD_TIME: what the last word said of the next token */
+    struct status *zone_failure; /* with PARSE_UNREADABLE_ZONE */
 };
 
 /* Run-together digits: [yy]yymmdd, or when there is a date hhmmss[.f] or hhmm. */
@@ -406,7 +407,10 @@ static enum parse_result take_zone_name(struct parsed *s, struct slice t, int *m
 {
     *mask = HAS_ZONE;
     s->zone = (struct named_zone){0};
-    s->has_named_zone = zone_find(t, &s->zone.zone);
+    s->zone_failure = zone_find(t, &s->zone.zone, &s->has_named_zone);
+    if (s->zone_failure != NULL) {
+        return PARSE_UNREADABLE_ZONE;
+    }
     return s->has_named_zone ? PARSE_OK : PARSE_UNKNOWN_ZONE;
 }
 
@@ -462,7 +466,12 @@ static enum parse_result take_word(struct parsed *s, const struct token *t,
     struct named_zone zone;
     int value = 0;
     *mask = 0;
-    if (zone_abbreviation(t->text, &zone)) {
+    bool is_zone;
+    s->zone_failure = zone_abbreviation(t->text, &zone, &is_zone);
+    if (s->zone_failure != NULL) {
+        return PARSE_UNREADABLE_ZONE;
+    }
+    if (is_zone) {
         s->zone = zone;
         *mask = HAS_ZONE;
         s->has_named_zone = true;
@@ -539,8 +548,10 @@ static enum parse_result take_word(struct parsed *s, const struct token *t,
     case WORD_UNIT:
         s->before = kind;
         break;
-    default: /* perhaps a zone's name of letters only */
-        return take_zone_name(s, t->text, mask) == PARSE_OK ? PARSE_OK : PARSE_SYNTAX;
+    default: { /* perhaps a zone's name of letters only */
+        enum parse_result r = take_zone_name(s, t->text, mask);
+        return r == PARSE_UNKNOWN_ZONE ? PARSE_SYNTAX : r;
+    }
     }
     return PARSE_OK;
 }
@@ -785,6 +796,7 @@ struct status *date_parse(const struct type_io *io, struct slice text, int64_t *
     __int128 us;
     bool is_infinite;
     enum parse_result r = parse(&s);
+    TRY(s.zone_failure);
     s.hour = s.time_us = 0; /* checked and dropped: 24:00 is no next day */
     if (r == PARSE_OK) {
         r = resolve(&s, false, &us, &is_infinite);
@@ -812,6 +824,7 @@ struct status *timestamp_parse(const struct type_io *io, struct slice text, bool
     __int128 us;
     bool is_infinite;
     enum parse_result r = parse(&s);
+    TRY(s.zone_failure);
     if (r == PARSE_OK) {
         r = resolve(&s, with_zone, &us, &is_infinite);
     }
@@ -838,6 +851,7 @@ static struct status *parse_time_of_day(struct parsed *s, const char *what, int6
 {
     struct slice text = s->text;
     enum parse_result r = parse(s);
+    TRY(s->zone_failure);
     if (r == PARSE_OK && s->special == SPECIAL_NOW) {
         int64_t utc, local;
         if (!read_now(s, &utc, &local)) {

@@ -237,7 +237,9 @@ static struct status *take_zone(struct scan *s)
         return take_offset(s);
     }
     for (size_t len = strnlen(s->p, ABBREVIATION_MAX); len > 0; len--) {
-        if (zone_abbreviation(slice_make(s->p, len), &s->f.named_zone)) {
+        bool is_found;
+        TRY(zone_abbreviation(slice_make(s->p, len), &s->f.named_zone, &is_found));
+        if (is_found) {
             s->f.has_named_zone = true;
             s->f.zone_sign = 0;
             s->p += len;

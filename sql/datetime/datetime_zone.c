@@ -128,34 +128,39 @@ static bool has_word(const char *words, struct slice word)
     return false;
 }
 
-bool zone_abbreviation(struct slice word, struct named_zone *out)
+struct status *zone_abbreviation(struct slice word, struct named_zone *out, bool *out_is_found)
 {
+    *out_is_found = false;
     *out = (struct named_zone){0};
     if (word.len == 0 || word.len > ABBREVIATION_MAX) {
-        return false;
+        return NULL;
     }
     for (size_t i = 0; i < sizeof fixed_words / sizeof *fixed_words; i++) {
         if (has_word(fixed_words[i].words, word)) {
             zone_fixed(fixed_words[i].minutes * 60, &out->zone);
-            return true;
+            *out_is_found = true;
+            return NULL;
         }
     }
     for (size_t i = 0; i < sizeof zone_words / sizeof *zone_words; i++) {
         if (slice_is_word(word, zone_words[i].word)) {
             out->abbreviation = zone_words[i].word;
-            return zone_find(slice_str(zone_words[i].zone), &out->zone);
+            return zone_find(slice_str(zone_words[i].zone), &out->zone, out_is_found);
         }
     }
-    return false;
+    return NULL;
 }
 
 struct status *datetime_zone(struct slice name, struct named_zone *out)
 {
-    if (zone_abbreviation(name, out)) {
+    bool is_found;
+    TRY(zone_abbreviation(name, out, &is_found));
+    if (is_found) {
         return NULL;
     }
     out->abbreviation = NULL;
-    if (zone_find(name, &out->zone)) {
+    TRY(zone_find(name, &out->zone, &is_found));
+    if (is_found) {
         return NULL;
     }
     TRY(utf8_check(name));
@@ -187,12 +192,18 @@ static const char daylight_words[] =
     "pkst pmdt pyst sadt ulast uyst uzst wadt wdt wetdst wgst yekst";
 
 /* Adds one of the three columns. A word whose zone this system lacks has no row. */
-static void add_abbreviation(struct eval_ctx *ctx, struct slice word, int64_t column,
-                             struct datum *rows, int *io_count)
+static struct status *add_abbreviation(struct eval_ctx *ctx, struct slice word, int64_t column,
+                                       struct datum *rows, int *io_count)
 {
     struct named_zone n;
-    if (!zone_abbreviation(word, &n)) {
-        return;
+    bool is_found;
+    struct status *st = zone_abbreviation(word, &n, &is_found);
+    if (st != NULL && strcmp(st->sqlstate, "58P01") != 0) {
+        return st;
+    }
+    status_free(st);
+    if (!is_found) {
+        return NULL;
     }
     int64_t now = unix_seconds(ctx->txn_now_us);
     struct zone_span span = zone_at(&n.zone, now);
@@ -211,6 +222,7 @@ static void add_abbreviation(struct eval_ctx *ctx, struct slice word, int64_t co
         interval_datum(ctx->arena, &(struct interval){.us = span.offset_s * USECS_PER_SEC}),
         datum_bool(span.is_dst)};
     rows[(*io_count)++] = row[column];
+    return NULL;
 }
 
 FUNC(fn_timezone_abbrevs)
@@ -223,12 +235,12 @@ FUNC(fn_timezone_abbrevs)
     for (size_t i = 0; i < sizeof fixed_words / sizeof *fixed_words; i++) {
         for (const char *at = fixed_words[i].words; *at != '\0'; at += *at == ' ') {
             struct slice word = slice_make(at, strcspn(at, " "));
-            add_abbreviation(ctx, word, column, rows, &count);
+            TRY(add_abbreviation(ctx, word, column, rows, &count));
             at += word.len;
         }
     }
     for (size_t i = 0; i < sizeof zone_words / sizeof *zone_words; i++) {
-        add_abbreviation(ctx, slice_str(zone_words[i].word), column, rows, &count);
+        TRY(add_abbreviation(ctx, slice_str(zone_words[i].word), column, rows, &count));
     }
     *out = array_build(ctx->arena, types[column], rows, count);
     return NULL;

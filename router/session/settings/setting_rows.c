@@ -859,7 +859,9 @@ struct status *setting_read_zone(const char *value, struct zone *out)
     if (end != value && *end == '\0') {
         return check_offset(NULL, hours, out);
     }
-    if (!zone_find(slice_str(value), out)) {
+    bool is_found;
+    TRY(zone_find(slice_str(value), out, &is_found));
+    if (!is_found) {
         return status_sql(INVALID, "22023", "%s", "");
     }
     return zone_at(out, EPOCH_2000_US / USECS_PER_SEC).offset_s % 60 == 0
@@ -875,7 +877,7 @@ static struct status *check_zone(const char *value, char **out)
     struct status *why = setting_read_zone(value, &z);
     if (why != NULL) {
         struct status *st = bad_value("TimeZone", value);
-        if (status_is(why, STATUS_UNSUPPORTED)) {
+        if (status_is(why, STATUS_UNSUPPORTED) || status_is(why, STATUS_IO)) {
             status_free(st);
             return why;
         }

@@ -270,6 +270,7 @@ void session_warn_of_options(struct session *s, struct sink *sink)
             setting_warn(s, v->name, v->start, SCOPE_SESSION);
         }
     }
+    identity_warn(s);
     warn_pg_dump(s);
     warn_of_lost_rights(s);
     s->sink = NULL;

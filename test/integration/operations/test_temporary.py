@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""`sherdd --temporary`, the throw-away server, and the old names of time zones on a system that has no files for them."""
+"""`sherdd --temporary`, the throw-away server, and time zones on a system whose files for them are missing or damaged."""
 import contextlib
 import os
 import pathlib
@@ -13,7 +13,7 @@ import tempfile
 import psycopg2
 
 from cluster import query
-from server import SHERDD, expect, expect_text, run_cases
+from server import SHERDD, Server, expect, expect_text, run_cases
 
 PATIENCE_S = 120
 # Starts the server from a thread that ends at once, prints its pid and URL, and waits to be killed.
@@ -128,6 +128,59 @@ def old_zone_names_need_no_file(home):
         expect(names == [("Asia/Calcutta",), ("Asia/Kolkata",)], str(names))
 
 
+def failures_to_read_zones_are_errors_and_not_kept(home):
+    def refused(action, *args, words="could not read time zone data"):
+        try:
+            expect(False, f"{args} gave {action(*args)}")
+        except psycopg2.Error as e:
+            expect_text(str(e), words)
+
+    def install(*names):
+        for name in names:
+            (zones / name).parent.mkdir(parents=True, exist_ok=True)
+            shutil.copy(f"/usr/share/zoneinfo/{name}", zones / name)
+
+    zones = pathlib.Path(home, "zones")
+    uses = ("SELECT now() AT TIME ZONE 'EST5EDT'", "SELECT timestamptz '2020-01-01 12:00 Europe/Berlin'", "SELECT timetz '12:00 msk'",
+            "SET TimeZone = 'Europe/Berlin'", "SELECT count(*) FROM pg_timezone_names", "SELECT count(*) FROM pg_timezone_abbrevs")
+    with temporary(home, TZDIR=str(zones)) as url:
+        c = connect(url)
+        for _ in ("no directory", "an empty one"):
+            for sql in uses:
+                refused(query, c, sql)
+            query(c, "SET TIME ZONE 2; SET TimeZone = 'CET-1CEST,M3.5.0,M10.5.0/3'; SET TimeZone = 'UTC'")
+            zones.mkdir(exist_ok=True)
+        install("Asia/Tokyo", "tzdata.zi", "zone.tab")
+        refused(query, c, "SET TimeZone = 'Mars/Olympus'", words="invalid value")
+        refused(query, c, "SET TimeZone = 'zone.tab'", words="invalid value")
+        refused(query, c, uses[1])
+        install("Europe/Berlin")
+        berlin = (zones / "Europe/Berlin").read_bytes()
+        for damaged in (b"", berlin[:100], berlin[:-5], bytes(len(berlin))):
+            (zones / "Europe/Berlin").write_bytes(damaged)
+            refused(query, c, uses[1])
+        install("Europe/Berlin")
+        expect(query(c, f"{uses[1]}::text") == [("2020-01-01 11:00:00+00",)], "the repair needs no restart")
+
+
+def stored_settings_are_not_lost_silently(home):
+    with Server() as s:
+        query(s.start().connect(), "CREATE ROLE gone; ALTER DATABASE sherd SET role = gone; DROP ROLE gone")
+        # psycopg2 does not collect the notices of a login.
+        psql = subprocess.run(["psql", "-X", f"postgresql://sherd@127.0.0.1:{s.ports['sql']}/sherd", "-c",
+                               "ALTER DATABASE sherd SET TimeZone = 'Europe/Berlin'"], capture_output=True, text=True, check=True)
+        expect_text(psql.stderr, 'WARNING:  role "gone" does not exist')
+        s.stop()
+        s.environment["TZDIR"] = f"{home}/zones"
+        s.start()
+        try:
+            expect(False, f"the session has {query(s.connect(), 'SHOW TimeZone')}")
+        except psycopg2.OperationalError as e:
+            expect_text(str(e), """could not apply the database's setting""")
+        shutil.copytree("/usr/share/zoneinfo/Europe", f"{home}/zones/Europe")
+        expect(query(s.connect(), "SHOW TimeZone") == [("Europe/Berlin",)], "the repair needs no restart")
+
+
 def another_jemalloc_may_be_preloaded(home):
     """Images of Ruby and Node.js set this for all their programs. A sanitizer has to be the first library."""
     is_sanitized = "san.so" in subprocess.run(["ldd", SHERDD], capture_output=True, text=True, check=True).stdout
@@ -137,6 +190,7 @@ def another_jemalloc_may_be_preloaded(home):
 
 if __name__ == "__main__":
     cases = (servers_are_separate_and_sessions_concurrent, it_ends_with_its_parent, folders_of_killed_servers_are_deleted, it_keeps_no_data,
-             old_zone_names_need_no_file, another_jemalloc_may_be_preloaded)
+             old_zone_names_need_no_file, failures_to_read_zones_are_errors_and_not_kept, stored_settings_are_not_lost_silently,
+             another_jemalloc_may_be_preloaded)
     with tempfile.TemporaryDirectory(prefix="sherd-test-") as top:
         sys.exit(run_cases([(fn.__name__, lambda fn=fn: fn(tempfile.mkdtemp(dir=top))) for fn in cases]))

@@ -177,7 +177,9 @@ static void gives_what_postgresql_gives(void **state)
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         struct arena *a = arena_create(0);
         struct zone z;
-        assert_true(zone_find(slice_str(cases[i].zone), &z));
+        bool is_found;
+        assert_null(zone_find(slice_str(cases[i].zone), &z, &is_found));
+        assert_true(is_found);
         struct type_io io = {.zone = &z,
                              .date_style = (uint8_t)cases[i].date_style,
                              .date_order = (uint8_t)cases[i].order,
@@ -211,7 +213,9 @@ static void every_style_reads_what_it_writes(void **state)
     rng_seed(&r, 7);
     for (int i = 0; i < 20000; i++) {
         struct zone z;
-        assert_true(zone_find(slice_str(zones[rng_below(&r, 6)]), &z));
+        bool is_found;
+        assert_null(zone_find(slice_str(zones[rng_below(&r, 6)]), &z, &is_found));
+        assert_true(is_found);
         struct type_io io = {.zone = &z, .date_order = (uint8_t)rng_below(&r, 2)};
         int64_t back, ts = (int64_t)rng_below(&r, 3155760000) * USECS_PER_SEC; /* to 2100 */
         struct buf b = {0};
