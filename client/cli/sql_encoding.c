@@ -2,10 +2,10 @@
  * The server converts the data of COPY. */
 #include "sql.h"
 
+#include "base/encoding.h"
 #include "base/scoped.h"
 #include "quote.h"
 
-#include <iconv.h>
 #include <string.h>
 
 const char *shell_encoding(const struct shell *sh)
@@ -25,18 +25,6 @@ enum trail_bytes shell_trail_bytes(const struct shell *sh)
                                                         : TRAIL_NEVER_ASCII;
 }
 
-static const char *iconv_name(struct arena *a, const char *name)
-{
-    if (strncmp(name, "WIN", 3) == 0) {
-        return arena_printf(a, "CP%s", name + 3);
-    }
-    char *copy = arena_strdup(a, strcmp(name, "SJIS") == 0 ? "CP932" : name);
-    for (char *s = copy; (s = strchr(s, '_')) != NULL;) {
-        *s = '-';
-    }
-    return copy;
-}
-
 /* A zero byte follows converted text. After a failure, *io is unchanged. */
 static bool convert(const struct shell *sh, struct arena *a, bool is_to_utf8, struct slice *io)
 {
@@ -44,26 +32,20 @@ static bool convert(const struct shell *sh, struct arena *a, bool is_to_utf8, st
     if (strcmp(name, "UTF8") == 0 || strcmp(name, "SQL_ASCII") == 0 || io->len == 0) {
         return true;
     }
-    name = iconv_name(a, name);
-    iconv_t converter = is_to_utf8 ? iconv_open("UTF-8", name) : iconv_open(name, "UTF-8");
-    if ((intptr_t)converter == -1) {
+    SCOPED_BUF(text);
+    struct encoding *e = NULL;
+    struct status *st = encoding_open(name, &e);
+    if (st == NULL) {
+        st = is_to_utf8 ? encoding_read(e, *io, NULL, &text) : encoding_write(e, *io, &text);
+    }
+    encoding_close(e);
+    if (st != NULL) {
+        status_free(st);
         return false;
     }
-    /* iconv would join the letters of these two with their accents, which PostgreSQL does not. */
-    size_t step = is_to_utf8 && strstr("CP1255 CP1258", name) != NULL ? 1 : io->len;
-    size_t room = 3 * io->len; /* No character grows by more. */
-    char *from = (char *)io->data, *start = arena_alloc(a, room + 1), *to = start;
-    bool is_whole = true;
-    for (size_t done = 0; is_whole && done < io->len; done += step) {
-        is_whole = iconv(converter, &from, &(size_t){step}, &to, &room) != (size_t)-1 &&
-                   iconv(converter, NULL, NULL, &to, &room) != (size_t)-1;
-    }
-    (void)iconv_close(converter);
-    *to = '\0';
-    if (is_whole) {
-        *io = slice_make(start, (size_t)(to - start));
-    }
-    return is_whole;
+    buf_put_u8(&text, 0);
+    *io = slice_make(memcpy(arena_alloc(a, text.len), text.data, text.len), text.len - 1);
+    return true;
 }
 
 const char *shell_to_utf8(struct shell *sh, struct arena *a, const char *text)

@@ -1,43 +1,15 @@
-/*
- * Encodings of clients and of COPY's data. All text in sherd is UTF-8; it is converted where it
- * comes in and goes out. What there is, by name and alias, is PostgreSQL's list; the tables are
- * iconv's.
- *
- * Thread rule: each object belongs to one session.
- */
+/* Converts the text inside values between UTF-8 and a client's encoding. */
 #ifndef ROUTER_ENCODING_H
 #define ROUTER_ENCODING_H
 
 #include "base/arena.h"
-#include "base/buf.h"
-#include "base/status.h"
+#include "base/encoding.h"
 
-struct encoding;
-
-/* PostgreSQL's name of it ("LATIN1" for "iso-8859-1"); NULL: there is none of that name. */
-const char *encoding_name(const char *name);
-/* Of a name that encoding_name() gave. *out NULL: nothing is to be converted. 0A000 when this
- * machine's C library lacks its table. */
-struct status *encoding_open(const char *name, struct encoding **out) STATUS_MUST_CHECK;
-void encoding_close(struct encoding *e); /* NULL is fine */
-
-/* Appends `text` in UTF-8. What cannot be read is 22P05 or 22021; what stands before it has been
- * appended. out_rest NULL: text is whole. Else the bytes at its end that begin a character are left,
- * and counted there. e NULL: copies. */
-struct status *encoding_read(struct encoding *e, struct slice text, size_t *out_rest,
-                             struct buf *out) STATUS_MUST_CHECK;
-/* Appends UTF-8 text as the client reads it; 22P05 for what it cannot say. */
-struct status *encoding_write(struct encoding *e, struct slice text,
-                              struct buf *out) STATUS_MUST_CHECK;
-/* The same for messages: a question mark stands for what cannot be said. */
-void encoding_write_any(struct encoding *e, struct slice text, struct buf *out);
 /* A value of the type in its binary form, which for text is the text form of any type: *io becomes
  * its form in UTF-8, and what is in `out` from there on the client's. e NULL: nothing changes. */
 struct status *encoding_read_value(struct encoding *e, struct arena *a, uint32_t type,
                                    struct slice *io) STATUS_MUST_CHECK;
 struct status *encoding_write_value(struct encoding *e, uint32_t type, struct buf *out,
                                     size_t from) STATUS_MUST_CHECK;
-/* Nothing but ASCII, which is the same in all of them. */
-bool encoding_is_plain(struct slice text);
 
 #endif

@@ -5,7 +5,9 @@
 """
 import contextlib
 import ctypes
+import itertools
 import os
+import random
 import re
 import socket
 import subprocess
@@ -14,8 +16,8 @@ from collections.abc import Iterator
 from functools import partial
 from pathlib import Path
 
-from postgres import programs
-from server import Server, await_that, expect, expect_text, run_cases
+from postgres import Postgres, programs
+from server import SHERDD, Server, await_that, expect, expect_text, run_cases
 from wire import Wire, fields
 
 ROOT = Path(__file__).resolve().parents[3]
@@ -176,6 +178,88 @@ def backslash_quote(server: Server) -> None:
     says(wire, sql, "ERROR", "22P06")
     wire.rows("SET backslash_quote = on")
     says(wire, sql, "WARNING")
+
+
+# For each encoding, the bytes before the last one of the characters where iconv and PostgreSQL are known to differ.
+ENCODING_PREFIXES = {
+    "BIG5": "a1 a2 c6 c7", "EUC_CN": "a1", "EUC_JP": "a1 a2 ad 8fa2 8ff3 8ff4", "EUC_KR": "a2", "EUC_TW": "a1", "GBK": "a1",
+    "GB18030": "a6 a8 fe 8135f4 823590 823591 843182 843183 953290 953297 9536b9 9630ba 9635b6", "SJIS": "81 87 fa", "UHC": "a2 c9 fe"}
+ONE_BYTE_ENCODINGS = ["KOI8R", "KOI8U", "WIN866", "WIN874", *(f"LATIN{n}" for n in range(1, 11)),
+                      *(f"ISO_8859_{n}" for n in range(5, 9)), *(f"WIN125{n}" for n in range(9))]
+# PostgreSQL rejects these. Release 0.11.0 accepted the bytes, and could store the characters.
+STILL_CONVERTED = {"EUC_JP": (b"\x8f\xa2\xb7\x80", "\u301c\u2016\u2212\xa2\xa3\xac"), "BIG5": (b"\xa3\xe1\xf9\xfe", "\u2027\uf6b1")}
+CONVERTIBLE = """CREATE FUNCTION convertible(candidates bytea[], a name, b name, OUT source bytea, OUT result bytea)
+    RETURNS SETOF record LANGUAGE plpgsql AS $$ BEGIN FOREACH source IN ARRAY candidates LOOP
+        BEGIN result := convert(source, a, b); RETURN NEXT; EXCEPTION WHEN data_exception THEN END;
+    END LOOP; END $$"""
+
+
+def all_prefixes(name: str) -> list[bytes]:
+    high, rows, digits = range(0x81, 0xff), range(0xa1, 0xff), range(0x30, 0x3a)
+    longer = {"EUC_JP": [[0x8f], rows], "EUC_TW": [[0x8e], range(0xa1, 0xb1), rows], "GB18030": [high, digits, high]}
+    return [b"", *(bytes([b]) for b in high), *map(bytes, itertools.product(*longer.get(name, [[]])))]
+
+
+def converts(server: Server, name: str, read: list[tuple[bytes, ...]], written: list[tuple[bytes, ...]]) -> None:
+    """Sends pairs of a source and its expected result through the protocol, COPY and the shell."""
+    def same(way: str, pairs: list[tuple[bytes, ...]], found: bytes) -> None:
+        wrong = [f"{a.hex()} gives {c.hex()}, not {b.hex()}" for (a, b), c in zip(pairs, found.split(), strict=False) if b != c]
+        expect(not wrong and len(found.split()) == len(pairs), f"{name}, {way}: {wrong[:5] or found[:200]}")
+
+    def ask(sql: bytes, *more: tuple[bytes, bytes]) -> bytes:
+        wire.send((b"Q", sql + b"\0"), *more)
+        messages = wire.until(b"Z")
+        expect(not said(messages, "ERROR"), f"{name}: {said(messages, 'ERROR')}")
+        return b"".join(body[6:] if kind == b"D" else body for kind, body in messages if kind in b"Dd")
+
+    def shell(sql: bytes) -> bytes:
+        return subprocess.run([Path(SHERDD).with_name("sherd"), "sql", "-At", "-p", str(server.ports["grpc"])], input=sql,
+                              env={**os.environ, "PGCLIENTENCODING": name}, stdout=subprocess.PIPE, check=True).stdout
+
+    text, utf8 = (b" ".join(source for source, _ in pairs) for pairs in (read, written))
+    select = b"SELECT convert_from('\\x%s', 'UTF8')" % utf8.hex().encode()
+    wire = connect(server, client_encoding=name)
+    for way, send in ("protocol", ask), ("shell", shell):
+        same(way, read, bytes.fromhex(send(b"SELECT encode(convert_to('%s', 'UTF8'), 'hex')" % text).decode()))
+        same(way, written, send(select))
+    ask(b"SET client_encoding = UTF8; CREATE TEMP TABLE copied (t text)")
+    step = 1 if len(text) < 100000 else 1001  # The messages end inside of characters.
+    ask(f"COPY copied FROM STDIN (ENCODING {name})".encode(), *((b"d", text[i:i + step]) for i in range(0, len(text), step)), (b"c", b""))
+    same("COPY", read, ask(b"TABLE copied"))
+    same("COPY", written, ask(b"COPY (%s) TO STDOUT (ENCODING %s)" % (select, name.encode())))
+    wire.close()
+
+
+def client_encoding(server: Server) -> None:
+    """What PostgreSQL converts has the same result here. --long tries all byte sequences, and all of Unicode's basic plane."""
+    is_long = "--long" in sys.argv
+    with Postgres() as pg:
+        oracle = Wire(pg.port, timeout=600)
+        oracle.rows(CONVERTIBLE)
+
+        def convertible(candidates: list[bytes], source: str, target: str) -> list[tuple[bytes, ...]]:
+            rows = oracle.rows(f"""SELECT encode(source, 'hex'), encode(result, 'hex') FROM convertible(ARRAY(
+                SELECT decode(string_to_table('{' '.join(c.hex() for c in candidates)}', ' '), 'hex')), '{source}', '{target}')""")
+            return [tuple(map(bytes.fromhex, row)) for row in rows]
+
+        for name in [*ENCODING_PREFIXES, *(ONE_BYTE_ENCODINGS if is_long else ["WIN1258"])]:
+            prefixes = [b""]
+            if name in ENCODING_PREFIXES:
+                prefixes = all_prefixes(name) if is_long else list(map(bytes.fromhex, ENCODING_PREFIXES[name].split()))
+            lasts = {0: range(0x80, 0x100), 3: range(0x30, 0x3a) if name == "GB18030" else range(0xa1, 0xff)}
+            candidates = [p + bytes([last]) for p in prefixes for last in lasts.get(len(p), range(0x40, 0xff))]
+            read = [pair for pair in convertible(candidates, name, "UTF8") if len(pair[1].decode()) == 1]
+            characters = {utf8 for _, utf8 in read} | {chr(c).encode() for c in range(0x80, 0x10000 * is_long) if c >> 11 != 0x1b}
+            # The manual describes the difference in EUC_TW.
+            written = [pair for pair in convertible(sorted(characters), "UTF8", name)
+                       if not (name == "EUC_TW" and pair[1].startswith(b"\x8e\xae"))]
+            # Without spaces, the end of one character and the start of the next can look like an exception.
+            read.append(tuple(b"".join(pair[i] for pair in random.Random(0).choices(read, k=3000)) for i in (0, 1)))
+            converts(server, name, read, written)
+    for name, (text, characters) in STILL_CONVERTED.items():
+        wire = connect(server, client_encoding=name)
+        wire.send((b"Q", b"SELECT '%s', convert_from('\\x%s', 'UTF8')\0" % (text, characters.encode().hex().encode())))
+        expect(not said(wire.until(b"Z"), "ERROR"), f"{name} rejects what it has converted")
 
 
 def xmloption(server: Server) -> None:
@@ -378,7 +462,7 @@ def cron(server: Server) -> None:
 
 
 CASES = [tests_are_named, settings_warn_as_marked, options_warn_as_marked, usual_statements_are_quiet, every_way_warns, backslash_quote,
-         xmloption, keepalives, connection_of_subscription, client_connection_check_interval, formats_and_search,
+         client_encoding, xmloption, keepalives, connection_of_subscription, client_connection_check_interval, formats_and_search,
          refused_text_in_shards, stored_code, statistics, sequence_cycle, locales, slots_of_subscriptions, cron]
 
 

@@ -1,7 +1,8 @@
-/* Conversion between UTF-8 and what clients speak: router/encoding.h. */
-#include "router/encoding.h"
+/* Conversion between UTF-8 and what clients speak: base/encoding.h. */
+#include "base/encoding.h"
 
 #include "base/mem.h"
+#include "exceptions.h"
 
 #include <ctype.h>
 #include <errno.h>
@@ -9,11 +10,16 @@
 #include <stdio.h>
 #include <string.h>
 
+/* The search for exceptions runs at most this far ahead of iconv, which may fail early. */
+enum { LOOKAHEAD_BYTES = 4096 };
+
 struct encoding {
     const char *name;
     bool is_wide; /* a character may have several bytes */
     bool joins;   /* iconv holds a letter back to join it with an accent; PostgreSQL does not. */
     iconv_t in, out;
+    const struct exception *exceptions; /* NULL: none */
+    uint8_t starts[256]; /* For each byte, the directions in which an exception starts with it. */
 };
 
 /* By letters and digits alone, lower case, as PostgreSQL compares them. */
@@ -74,7 +80,7 @@ static const struct known {
     {"koi8r", "KOI8R", "KOI8-R"},
     {"koi8", "KOI8R", "KOI8-R"},
     {"koi8u", "KOI8U", "KOI8-U"},
-    {"eucjp", "EUC_JP", "EUC-JP"},
+    {"eucjp", "EUC_JP", "EUC-JP-MS"},
     {"euccn", "EUC_CN", "EUC-CN"},
     {"euckr", "EUC_KR", "EUC-KR"},
     {"euctw", "EUC_TW", "EUC-TW"},
@@ -119,6 +125,15 @@ const char *encoding_name(const char *name)
     return k != NULL ? k->name : NULL;
 }
 
+static const struct exception *exceptions_of(const char *name)
+{
+    return strcmp(name, "BIG5") == 0      ? big5
+           : strcmp(name, "GB18030") == 0 ? gb18030
+           : strcmp(name, "SJIS") == 0    ? sjis
+           : strcmp(name, "UHC") == 0     ? uhc
+                                          : NULL;
+}
+
 struct status *encoding_open(const char *name, struct encoding **out)
 {
     const struct known *k = find(name);
@@ -143,6 +158,11 @@ struct status *encoding_open(const char *name, struct encoding **out)
     e->is_wide = strncmp(k->table, "ISO", 3) != 0 && strncmp(k->table, "KOI", 3) != 0 &&
                  strncmp(k->name, "WIN", 3) != 0;
     e->joins = strcmp(k->name, "WIN1255") == 0 || strcmp(k->name, "WIN1258") == 0;
+    e->exceptions = exceptions_of(k->name);
+    for (const struct exception *x = e->exceptions; x != NULL && x->bytes != NULL; x++) {
+        e->starts[(uint8_t)x->bytes[0]] |= x->directions & READ;
+        e->starts[(uint8_t)x->utf8[0]] |= x->directions & WRITE;
+    }
     *out = e;
     return NULL;
 }
@@ -175,7 +195,7 @@ bool encoding_is_plain(struct slice text)
 }
 
 /* Converts until the end, or the first that cannot be: *out_done bytes. Returns iconv's errno. */
-static int convert(iconv_t cd, struct slice text, size_t *out_done, struct buf *out)
+static int run_iconv(iconv_t cd, struct slice text, size_t *out_done, struct buf *out)
 {
     char *from = (char *)(uintptr_t)text.data;
     size_t left = text.len;
@@ -195,6 +215,61 @@ static int convert(iconv_t cd, struct slice text, size_t *out_done, struct buf *
     }
     *out_done = text.len - left;
     return error;
+}
+
+/* Returns the exception that the text starts with, or NULL. *out_index is the place in its range. */
+static const struct exception *find_exception(const struct encoding *e, enum direction d,
+                                              struct slice text, uint8_t *out_index)
+{
+    if ((e->starts[text.data[0]] & d) == 0) {
+        return NULL;
+    }
+    for (const struct exception *x = e->exceptions; x->bytes != NULL; x++) {
+        const char *from = d == READ ? x->bytes : x->utf8;
+        if ((uint8_t)from[0] != text.data[0] || (x->directions & d) == 0) {
+            continue;
+        }
+        size_t last = strlen(from) - 1;
+        if (last < text.len && memcmp(from, text.data, last) == 0) {
+            *out_index = (uint8_t)(text.data[last] - (uint8_t)from[last]);
+            if (*out_index < x->count) {
+                return x;
+            }
+        }
+    }
+    return NULL;
+}
+
+/* Like run_iconv(), but applies the exceptions. iconv converts the text between them. If it reports
+ * an incomplete character before a match, the match is inside that character and does not count. */
+static int convert(const struct encoding *e, enum direction d, struct slice text, size_t *out_done,
+                   struct buf *out)
+{
+    iconv_t cd = d == READ ? e->in : e->out;
+    size_t done = 0, n;
+    for (size_t at = 0; e->exceptions != NULL && at < text.len; at++) {
+        uint8_t index = 0;
+        const struct exception *x =
+            find_exception(e, d, slice_make(text.data + at, text.len - at), &index);
+        if (x == NULL && at - done < LOOKAHEAD_BYTES) {
+            continue;
+        }
+        int error = run_iconv(cd, slice_make(text.data + done, at - done), &n, out);
+        done += n;
+        if (error == EILSEQ) {
+            break;
+        }
+        if (error == 0 && x != NULL) {
+            buf_put_slice(out, slice_str(d == READ ? x->utf8 : x->bytes));
+            out->data[out->len - 1] += index;
+            done += strlen(d == READ ? x->bytes : x->utf8);
+            at = done - 1;
+        }
+    }
+    int error = run_iconv(cd, slice_make(text.data + done, text.len - done), &n, out);
+    *out_done = done + n;
+    /* iconv may reject the first byte of an exception whose second byte has not arrived yet. */
+    return *out_done + 1 == text.len && (e->starts[text.data[*out_done]] & d) != 0 ? EINVAL : error;
 }
 
 static void put_bytes(char *out, size_t size, struct slice bytes)
@@ -235,7 +310,7 @@ struct status *encoding_read(struct encoding *e, struct slice text, size_t *out_
     size_t done = 0;
     int error = 0;
     for (size_t n = 0; error == 0 && done < text.len; done += n) {
-        error = convert(e->in, slice_make(text.data + done, e->joins ? 1 : text.len), &n, out);
+        error = convert(e, READ, slice_make(text.data + done, e->joins ? 1 : text.len), &n, out);
     }
     size_t left = text.len - done;
     if (error == 0) {
@@ -262,7 +337,7 @@ struct status *encoding_write(struct encoding *e, struct slice text, struct buf 
         return NULL;
     }
     size_t done;
-    if (convert(e->out, text, &done, out) == 0) {
+    if (convert(e, WRITE, text, &done, out) == 0) {
         return NULL;
     }
     const uint8_t *at = text.data + done;
@@ -273,7 +348,7 @@ void encoding_write_any(struct encoding *e, struct slice text, struct buf *out)
 {
     while (text.len > 0 && e != NULL && !encoding_is_plain(text)) {
         size_t done;
-        if (convert(e->out, text, &done, out) == 0) {
+        if (convert(e, WRITE, text, &done, out) == 0) {
             return;
         }
         buf_put_u8(out, '?');
