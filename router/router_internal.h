@@ -112,6 +112,11 @@ struct router {
 struct status *shard_call(struct fiber *f, struct router *r, uint64_t shard_id, enum rpc_method m,
                           const void *request, bool retry_unknown, struct arena *a,
                           void **out_reply, uint64_t *out_node) STATUS_MUST_CHECK;
+/* The same for a message of a commit. Without may_have_run it is the attempt's first one to this shard.
+ * If that only gets NOT_LEADER until the shard is merged away, the answer is Never. */
+struct status *shard_call_to_commit(struct fiber *f, struct router *r, uint64_t shard_id,
+                                    enum rpc_method m, const void *request, bool may_have_run,
+                                    struct arena *a, void **out_reply) STATUS_MUST_CHECK;
 
 /*
  * After MOVED: brings the newest shard map before the request is cut anew. A shard that is being

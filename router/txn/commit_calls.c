@@ -64,6 +64,7 @@ struct status *commit_send(struct fiber *f, struct broadcast *b)
         Sherd__V1__FinalizeRequest finalize;
         Sherd__V1__RollbackRequest rollback;
     } q;
+    bool may_have_run = true;
     switch (b->method) {
     case RPC_SHARD_VALIDATE:
         sherd__v1__validate_request__init(&q.validate);
@@ -75,6 +76,8 @@ struct status *commit_send(struct fiber *f, struct broadcast *b)
         break;
     case RPC_SHARD_PREPARE:
     case RPC_SHARD_COMMIT_ONE:
+        may_have_run = p->sent_attempt >= b->attempt;
+        p->sent_attempt = b->attempt;
         sherd__v1__prepare_request__init(&q.prepare);
         q.prepare.shard_id = p->shard_id;
         q.prepare.txn = &ref.id;
@@ -124,8 +127,8 @@ struct status *commit_send(struct fiber *f, struct broadcast *b)
     Sherd__V1__OutcomeReply *reply = NULL;
     t->stats.rpcs++;
     /* All of these may be repeated: participants answer from state (P1, F1). */
-    struct status *st =
-        shard_call(f, t->router, p->shard_id, b->method, &q, true, a, (void **)&reply, NULL);
+    struct status *st = shard_call_to_commit(f, t->router, p->shard_id, b->method, &q, may_have_run,
+                                             a, (void **)&reply);
     if (b->method == RPC_SHARD_PREPARE) {
         failpoint(FP_COORDINATOR_SENT);
     }

@@ -178,9 +178,9 @@ static void count_remote_wait(struct router *r, uint64_t node, enum rpc_method m
 }
 
 /* The shard was merged away with no workspace and nothing prepared left. Its outcomes have gone with
- * it, so whether a commit that was sent there before was done cannot be told. */
-static struct status *answer_for_gone(uint64_t shard_id, enum rpc_method m, struct arena *a,
-                                      void **out_reply)
+ * it, so whether a commit that may have run there was done cannot be told. */
+static struct status *answer_for_gone(uint64_t shard_id, enum rpc_method m, bool may_have_run,
+                                      struct arena *a, void **out_reply)
 {
     if ((!is_of_commit(m) && m != RPC_SHARD_REFRESH) || m == RPC_SHARD_FORGET) {
         return status_new(MOVED, "shard %llu is not in the shard map",
@@ -189,8 +189,8 @@ static struct status *answer_for_gone(uint64_t shard_id, enum rpc_method m, stru
     bool asks_outcome = m == RPC_SHARD_PREPARE || m == RPC_SHARD_COMMIT_ONE || m == RPC_SHARD_QUERY;
     Sherd__V1__OutcomeReply *reply = *out_reply = ARENA_NEW(a, Sherd__V1__OutcomeReply);
     sherd__v1__outcome_reply__init(reply);
-    reply->answer =
-        asks_outcome ? SHERD__V1__ANSWER__ANSWER_FENCED : SHERD__V1__ANSWER__ANSWER_NEVER;
+    reply->answer = asks_outcome && may_have_run ? SHERD__V1__ANSWER__ANSWER_FENCED
+                                                 : SHERD__V1__ANSWER__ANSWER_NEVER;
     return NULL;
 }
 
@@ -233,16 +233,17 @@ static struct status *explain_failure(const struct router *r, uint64_t shard_id,
         st, "A majority of its replicas must be up and reach each other. See sherd status.");
 }
 
-struct status *shard_call(struct fiber *f, struct router *r, uint64_t shard_id, enum rpc_method m,
-                          const void *request, bool retry_unknown, struct arena *a,
-                          void **out_reply, uint64_t *out_node)
+static struct status *call_leader(struct fiber *f, struct router *r, uint64_t shard_id,
+                                  enum rpc_method m, const void *request, bool retry_unknown,
+                                  bool may_have_run, struct arena *a, void **out_reply,
+                                  uint64_t *out_node)
 {
     uint64_t first_ns = loop_clock_ns(r->loop);
     uint64_t give_up = first_ns + ms_to_ns(is_hasty(m) ? 20 : CALL_PATIENCE_MS);
     uint64_t pause_ms = PAUSE_MIN_MS;
     const struct shard_info *s = shard_map_by_id(r->meta, shard_id);
     if (s == NULL) {
-        return answer_for_gone(shard_id, m, a, out_reply);
+        return answer_for_gone(shard_id, m, may_have_run, a, out_reply);
     }
     struct replica_cursor cursor;
     uint64_t node = first_guess(r, s, &cursor);
@@ -268,6 +269,7 @@ struct status *shard_call(struct fiber *f, struct router *r, uint64_t shard_id, 
         if (!is_retry) {
             return st;
         }
+        may_have_run |= st->code != STATUS_NOT_LEADER;
         uint64_t hint = st->code == STATUS_NOT_LEADER ? rpc_leader_hint(st) : 0;
         bool names_term =
             m == RPC_SHARD_WRITE && ((const Sherd__V1__WriteRequest *)request)->expect_term != 0;
@@ -300,13 +302,27 @@ struct status *shard_call(struct fiber *f, struct router *r, uint64_t shard_id, 
         pause_ms = pause_ms * 2 > PAUSE_MAX_MS ? PAUSE_MAX_MS : pause_ms * 2;
         s = shard_map_by_id(r->meta, shard_id);
         if (s == NULL) {
-            return answer_for_gone(shard_id, m, a, out_reply);
+            return answer_for_gone(shard_id, m, may_have_run, a, out_reply);
         }
         size_t keep = cursor.next + 1;
         uint64_t learned = first_guess(r, s, &cursor);
         cursor.next = cursor.count > 0 ? keep % cursor.count : 0;
         node = s->leader_hint != 0 ? learned : (cursor.count > 0 ? cursor.nodes[cursor.next] : 0);
     }
+}
+
+struct status *shard_call(struct fiber *f, struct router *r, uint64_t shard_id, enum rpc_method m,
+                          const void *request, bool retry_unknown, struct arena *a,
+                          void **out_reply, uint64_t *out_node)
+{
+    return call_leader(f, r, shard_id, m, request, retry_unknown, true, a, out_reply, out_node);
+}
+
+struct status *shard_call_to_commit(struct fiber *f, struct router *r, uint64_t shard_id,
+                                    enum rpc_method m, const void *request, bool may_have_run,
+                                    struct arena *a, void **out_reply)
+{
+    return call_leader(f, r, shard_id, m, request, true, may_have_run, a, out_reply, NULL);
 }
 
 struct status *reroute(struct fiber *f, struct router *r, struct reroute *x)

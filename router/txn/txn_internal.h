@@ -41,6 +41,7 @@ struct participant {
     bool has_overlapped;     /* the last read or write began while another was under way */
     int calls_under_way;
     /* commit */
+    uint32_t sent_attempt; /* the last one for which a Prepare or CommitOne was sent */
     enum _Sherd__V1__Answer answer;
     uint64_t answer_commit;
 };

@@ -588,7 +588,8 @@ static void claim_beside_a_commit(void)
     cluster_spawn(writer.node, send_quietly,
                   &(struct question){&writer,
                                      "UPDATE a SET v = 1 WHERE id = 1; DELETE FROM b WHERE id = 1;"
-                                     "UPDATE c SET v = 1 WHERE id = 1"});
+                                     "UPDATE c SET v = 1 WHERE id = 1",
+                                     NULL});
     pass_ms(20);
     uint64_t began = now();
     for (int table = 'a'; table <= 'c'; table++) {
@@ -618,7 +619,7 @@ static void claim_across_pages(void)
     sim_net_latency(world.cluster.net, LEADER, HOME, 40000);
     sim_net_latency(world.cluster.net, LEADER, 3, 40000);
     cluster_spawn(writer.node, send_quietly,
-                  &(struct question){&writer, "UPDATE c SET v = 1 WHERE id = 13"});
+                  &(struct question){&writer, "UPDATE c SET v = 1 WHERE id = 13", NULL});
     pass_ms(10);
     expect(&worker, "BEGIN ISOLATION LEVEL REPEATABLE READ", "");
     expect(&worker,
@@ -640,7 +641,7 @@ static void claim_in_an_outer_join(void)
     sim_net_latency(world.cluster.net, LEADER, 3, 40000);
     for (size_t i = 0; i < sizeof(joins) / sizeof(*joins); i++) {
         cluster_spawn(writer.node, send_quietly,
-                      &(struct question){&writer, "UPDATE b SET v = v + 1 WHERE id = 1"});
+                      &(struct question){&writer, "UPDATE b SET v = v + 1 WHERE id = 1", NULL});
         pass_ms(10);
         expect(&worker,
                arena_printf(worker.arena,
@@ -842,6 +843,32 @@ static void merges_beside_a_journal(void)
     expect(&trial.one, "UPDATE c SET v = 1", "");
     expect(&trial.one, "SELECT sum(v) FROM c", "2");
     expect(&trial.two, CHANGES, "4");
+}
+
+/* The COMMIT is refused by the shard of c until that has left the shard map, and is then replayed. */
+static void commit_during_a_merge(const char *writes)
+{
+    uint64_t ending = split_at('c', 1);
+    lead_on(LEADER, ending);
+    expect(&trial.one, "BEGIN", "");
+    expect(&trial.one, writes, "");
+    run_on(trial.one.node, merge_with_next, &trial.shards[2]);
+    pass_ms(20);
+    check(shard_map_by_id(trial.one.node->meta, ending) != NULL, "the merge is under way");
+    expect(&trial.one, "COMMIT", "");
+    check(shard_map_by_id(trial.one.node->meta, ending) == NULL, "the commit has met the merge");
+    expect(&trial.two, "SELECT sum(v) FROM c", "2");
+}
+
+static void one_writer_during_a_merge(void)
+{
+    commit_during_a_merge("UPDATE c SET v = v + 1");
+}
+
+static void two_writers_during_a_merge(void)
+{
+    commit_during_a_merge("UPDATE a SET v = v + 1; UPDATE c SET v = v + 1");
+    expect(&trial.two, "SELECT sum(v) FROM a", "2");
 }
 
 static void abort_in_a_journal(void)
@@ -1051,6 +1078,8 @@ static const struct scenario scenarios[] = {
     CASE(replaced_routine),
     CASE(resting_journal),
     CASE(merges_beside_a_journal),
+    CASE(one_writer_during_a_merge),
+    CASE(two_writers_during_a_merge),
     CASE(abort_in_a_journal),
     CASE(late_commit_in_a_journal),
     CASE(rewrite_in_shared_buckets),
