@@ -19,7 +19,7 @@ struct exception {
 /* clang-format off */
 static const struct exception big5[] = {
     {"\xa1\x45", "\u2022", 1, BOTH}, {"\xa1\x4e", "\uff64", 1, BOTH},
-    {"\xa1\x5a", "\ufffd", 1, BOTH}, {"\xa1\xc2", "\u203e", 1, BOTH},
+    {"\xa1\x5a", "\ufffd", 1, WRITE}, {"\xa1\xc2", "\u203e", 1, BOTH},
     {"\xa1\xe3", "\u223c", 1, BOTH}, {"\xa1\xf2", "\u2641", 1, BOTH},
     {"\xa1\xf3", "\u2609", 1, BOTH}, {"\xa2\x41", "\uff0f", 1, BOTH},
     {"\xa2\x42", "\uff3c", 1, BOTH}, {"\xa2\x44", "\u00a5", 1, BOTH},
@@ -32,10 +32,7 @@ static const struct exception big5[] = {
     {"\xc7\xb4", "\u0416", 7, BOTH}, {"\xc7\xbb", "\u0423", 19, BOTH},
     {"\xc7\xce", "\u0451", 1, BOTH}, {"\xc7\xcf", "\u0436", 10, BOTH},
     {"\xc7\xd9", "\u0440", 16, BOTH}, {"\xc7\xe9", "\u2460", 10, BOTH},
-    {"\xc7\xf3", "\u2474", 10, BOTH}, {"\xa1\xc3", "\ufffd", 1, READ},
-    {"\xa1\xc5", "\ufffd", 1, READ}, {"\xa1\xfe", "\ufffd", 1, READ},
-    {"\xa2\x40", "\ufffd", 1, READ}, {"\xa2\xcc", "\ufffd", 1, READ},
-    {"\xa2\xce", "\ufffd", 1, READ}, {0},
+    {"\xc7\xf3", "\u2474", 10, BOTH}, {0},
 };
 
 static const struct exception gb18030[] = {

@@ -249,6 +249,7 @@ def client_encoding(server: Server) -> None:
             lasts = {0: range(0x80, 0x100), 3: range(0x30, 0x3a) if name == "GB18030" else range(0xa1, 0xff)}
             candidates = [p + bytes([last]) for p in prefixes for last in lasts.get(len(p), range(0x40, 0xff))]
             read = [pair for pair in convertible(candidates, name, "UTF8") if len(pair[1].decode()) == 1]
+            read = [pair for pair in read if not (name == "BIG5" and pair[1].decode() == "\ufffd")]  # PostgreSQL loses these.
             characters = {utf8 for _, utf8 in read} | {chr(c).encode() for c in range(0x80, 0x10000 * is_long) if c >> 11 != 0x1b}
             # The manual describes the difference in EUC_TW.
             written = [pair for pair in convertible(sorted(characters), "UTF8", name)
