@@ -75,6 +75,13 @@ static void path_of(const char *name, char out[PATH_MAX])
     }
 }
 
+#define ABSENT "58P01"
+
+bool zone_is_absent(const struct status *st)
+{
+    return st != NULL && strcmp(st->sqlstate, ABSENT) == 0;
+}
+
 static struct status *unreadable(const char *sqlstate, const char *path, const char *why)
 {
     return status_hint(
@@ -425,7 +432,7 @@ static struct status *list_folder(const char *prefix, int depth)
     path_of(prefix, path);
     DIR *d = opendir(path);
     if (d == NULL) {
-        return unreadable("58030", path, strerror(errno));
+        return unreadable(depth == 0 && errno == ENOENT ? ABSENT : "58030", path, strerror(errno));
     }
     struct status *st = NULL;
     while (st == NULL) {
@@ -449,7 +456,7 @@ static struct status *list_folder(const char *prefix, int depth)
     }
     closedir(d);
     return st == NULL && depth == 0 && known.count == 0
-               ? unreadable("58030", path, "the directory is empty")
+               ? unreadable(ABSENT, path, "the directory is empty")
                : st;
 }
 
@@ -458,7 +465,7 @@ static int by_name(const void *a, const void *b)
     return strcasecmp(((const struct entry *)a)->name, ((const struct entry *)b)->name);
 }
 
-/* Whether only a file of tzdata can have this name, even if it also reads as a rule. */
+/* Whether tzdata has a file for this name, even if it also reads as a rule. */
 static bool needs_file(const char *name)
 {
     static const char *const like_rules[] = {"EST5EDT", "CST6CDT", "MST7MDT", "PST8PDT"};
@@ -498,7 +505,7 @@ static struct status *read_entry(struct entry *e)
     }
     struct stat link;
     bool is_left_out = error == ENOENT && (e->target != NULL || lstat(path, &link) == 0);
-    return unreadable(is_left_out ? "58P01" : "58030", path,
+    return unreadable(is_left_out ? ABSENT : "58030", path,
                       error != 0 ? strerror(error) : "the file is damaged");
 }
 
@@ -620,7 +627,8 @@ struct status *zone_find(struct slice name, struct zone *out, bool *out_is_found
         *c = (char)(*c >= 'a' && *c <= 'z' ? *c - 32 : *c);
     }
     memcpy(out->name, text, sizeof(out->name));
-    *out_is_found = (st == NULL || !needs_file(text)) && rule_parse(text, &out->rule);
+    bool may_be_rule = st == NULL || zone_is_absent(st) || !needs_file(text);
+    *out_is_found = may_be_rule && rule_parse(text, &out->rule);
     if (*out_is_found) {
         status_free(st);
         return NULL;

@@ -397,16 +397,19 @@ FILL(pg_timezone_names)
     struct row_maker m;
     rows_begin(&m, x, rows, "pg_catalog", "pg_timezone_names");
     for (int i = 0;; i++) {
-        const char *name;
-        TRY(zone_name_at(i, &name));
-        if (name == NULL) {
+        const char *name = NULL;
+        struct status *st = zone_name_at(i, &name);
+        if (st != NULL && !zone_is_absent(st)) {
+            return st;
+        }
+        if (status_consume(st) || name == NULL) {
             break;
         }
         struct zone zone;
         bool is_found;
         TRY(i % 16 == 0 ? fiber_yield(f) : NULL); /* the first time each is a file to read */
-        struct status *st = zone_find(slice_str(name), &zone, &is_found);
-        if (st != NULL && strcmp(st->sqlstate, "58P01") != 0) { /* Hosts may leave out zones. */
+        st = zone_find(slice_str(name), &zone, &is_found);
+        if (st != NULL && !zone_is_absent(st)) {
             return st;
         }
         status_free(st);

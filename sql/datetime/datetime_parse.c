@@ -550,7 +550,11 @@ static enum parse_result take_word(struct parsed *s, const struct token *t,
         break;
     default: { /* perhaps a zone's name of letters only */
         enum parse_result r = take_zone_name(s, t->text, mask);
-        return r == PARSE_UNKNOWN_ZONE ? PARSE_SYNTAX : r;
+        if (zone_is_absent(s->zone_failure)) { /* Without tzdata, any wrong word would end here. */
+            status_free(s->zone_failure);
+            s->zone_failure = NULL;
+        }
+        return r == PARSE_OK || s->zone_failure != NULL ? r : PARSE_SYNTAX;
     }
     }
     return PARSE_OK;

@@ -198,7 +198,7 @@ static struct status *add_abbreviation(struct eval_ctx *ctx, struct slice word, 
     struct named_zone n;
     bool is_found;
     struct status *st = zone_abbreviation(word, &n, &is_found);
-    if (st != NULL && strcmp(st->sqlstate, "58P01") != 0) {
+    if (st != NULL && !zone_is_absent(st)) {
         return st;
     }
     status_free(st);

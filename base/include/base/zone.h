@@ -47,6 +47,8 @@ struct zone {
 /* In any case. An error (IO) means that tzdata is missing, unreadable or damaged on this host, and
  * the next call tries again. UTC and rules need no tzdata. */
 struct status *zone_find(struct slice name, struct zone *out, bool *out_is_found) STATUS_MUST_CHECK;
+/* Whether such an error only means that the host has no tzdata, or has left out that zone. */
+bool zone_is_absent(const struct status *st);
 /* So many seconds east of UTC for ever, by the name that POSIX gives it: "<+02>-02". */
 void zone_fixed(int32_t offset_s, struct zone *out);
 /* Always zero, and called UTC. */
@@ -65,7 +67,7 @@ bool zone_by_abbreviation(const struct zone *z, const char *abbreviation, int64_
 bool zone_next_change(const struct zone *z, int64_t unix_s, int64_t *out);
 
 /* Names in tzdata's folder, most of them zones, in order; NULL after the last. They live as long as
- * the process. zone_find() fails with 58P01 for one whose file the host has left out. */
+ * the process. The host may have left out their files. */
 struct status *zone_name_at(int i, const char **out) STATUS_MUST_CHECK;
 /* Of the system's tzdata: "2025b"; empty when it does not say. Reads a file. */
 enum { ZONE_VERSION_MAX = 32 };

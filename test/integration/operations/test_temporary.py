@@ -141,20 +141,25 @@ def failures_to_read_zones_are_errors_and_not_kept(home):
             shutil.copy(f"/usr/share/zoneinfo/{name}", zones / name)
 
     zones = pathlib.Path(home, "zones")
-    uses = ("SELECT now() AT TIME ZONE 'EST5EDT'", "SELECT timestamptz '2020-01-01 12:00 Europe/Berlin'", "SELECT timetz '12:00 msk'",
-            "SET TimeZone = 'Europe/Berlin'", "SELECT count(*) FROM pg_timezone_names", "SELECT count(*) FROM pg_timezone_abbrevs")
+    uses = ("SELECT timetz '12:00 msk'", "SELECT timestamptz '2020-01-01 12:00 Europe/Berlin'", "SET TimeZone = 'Europe/Berlin'")
     with temporary(home, TZDIR=str(zones)) as url:
         c = connect(url)
         for _ in ("no directory", "an empty one"):
             for sql in uses:
                 refused(query, c, sql)
             query(c, "SET TIME ZONE 2; SET TimeZone = 'CET-1CEST,M3.5.0,M10.5.0/3'; SET TimeZone = 'UTC'")
+            query(c, "SELECT now() AT TIME ZONE 'EST5EDT', now() AT TIME ZONE 'Etc/GMT+5'")
+            query(c, "TABLE pg_timezone_names; TABLE pg_timezone_abbrevs")
+            refused(query, c, "SELECT date 'never'", words="invalid input syntax")
             zones.mkdir(exist_ok=True)
-        install("Asia/Tokyo", "tzdata.zi", "zone.tab")
+        install("Asia/Tokyo", "EST5EDT", "tzdata.zi", "zone.tab")
         refused(query, c, "SET TimeZone = 'Mars/Olympus'", words="invalid value")
         refused(query, c, "SET TimeZone = 'zone.tab'", words="invalid value")
         refused(query, c, uses[1])
         install("Europe/Berlin")
+        (zones / "EST5EDT").write_bytes(b"")
+        refused(query, c, "SELECT now() AT TIME ZONE 'EST5EDT'")
+        refused(query, c, "TABLE pg_timezone_names")
         berlin = (zones / "Europe/Berlin").read_bytes()
         for damaged in (b"", berlin[:100], berlin[:-5], bytes(len(berlin))):
             (zones / "Europe/Berlin").write_bytes(damaged)
