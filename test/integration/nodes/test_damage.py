@@ -289,6 +289,8 @@ class Case:
         """The last of three victims keeps its tables, and so has a good copy of each row."""
         spares_tables = self.scope == "all three" and node == self.victims[-1]
         names = [name for name in files if not (spares_tables and is_state_table(name))]
+        if self.is_killed:  # A kill during a sync leaves a record in the log that its mirror lacks, and so cannot repair.
+            names = [name for name in names if not name.endswith(".log") or len(files.get(mirror_of(name), files[name])) >= len(files[name])]
         if self.hits_both_copies:
             names = [name for name in names if "/" in name and mirror_of(name) in files]
         name = choose_file(self.rng, names)
@@ -351,6 +353,9 @@ class Case:
             if is_table(name) and d.data is not None and \
                     (d.is_cut or PAGE * self.is_encrypted <= d.offset < len(data) - FOOTER - len(d.data)):
                 bad = data[:d.offset] + d.data + (b"" if d.is_cut else data[d.offset + len(d.data):])
+                if contents(site.c[node].data).get(name) == bad:  # A table that is no longer in use can stay until the next flush.
+                    site.write(self.rng, node)
+                    site.flush()
                 await_that(lambda node=node, name=name, bad=bad: contents(site.c[node].data).get(name) != bad,
                            f"the damage has left {name}", PATIENCE_S, interval=0.3)
 
