@@ -13,6 +13,7 @@
 #include "catalog/table.h"
 #include "group_impl.h"
 #include "metadata/by_hand.h"
+#include "placement/merge.h"
 #include "sherd/v1/repair.pb-c.h"
 #include "sql/codec.h"
 
@@ -845,18 +846,26 @@ static void merges_beside_a_journal(void)
     expect(&trial.two, CHANGES, "4");
 }
 
+static bool has_ended(void *shard_id)
+{
+    uint64_t id = *(uint64_t *)shard_id;
+    return merge_has_ended(server_replica(world.cluster.nodes[LEADER].shards, id));
+}
+
 /* The COMMIT is refused by the shard of c until that has left the shard map, and is then replayed. */
 static void commit_during_a_merge(const char *writes)
 {
     uint64_t ending = split_at('c', 1);
     lead_on(LEADER, ending);
+    pass_ms(1000);
     expect(&trial.one, "BEGIN", "");
     expect(&trial.one, writes, "");
     run_on(trial.one.node, merge_with_next, &trial.shards[2]);
-    pass_ms(20);
-    check(shard_map_by_id(trial.one.node->meta, ending) != NULL, "the merge is under way");
+    check(sim_run(world.cluster.sim, now() + (60 * SECOND), has_ended, &ending), "the shard ends");
+    pass_ms(35); /* Until then, the shard itself answers Never. */
+    check(shard_map_by_id(trial.one.node->meta, ending) != NULL, "the router still has the shard");
     expect(&trial.one, "COMMIT", "");
-    check(shard_map_by_id(trial.one.node->meta, ending) == NULL, "the commit has met the merge");
+    check(shard_map_by_id(trial.one.node->meta, ending) == NULL, "the shard is gone");
     expect(&trial.two, "SELECT sum(v) FROM c", "2");
 }
 
