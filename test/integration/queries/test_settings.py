@@ -16,7 +16,7 @@ from collections.abc import Iterator
 from functools import partial
 from pathlib import Path
 
-from postgres import Postgres, programs
+from postgres import Postgres, expect_as_postgres, programs
 from server import SHERDD, Server, await_that, expect, expect_text, run_cases
 from wire import Wire, fields
 
@@ -204,7 +204,7 @@ def converts(server: Server, name: str, read: list[tuple[bytes, ...]], written: 
     """Sends pairs of a source and its expected result through the protocol, COPY and the shell."""
     def same(way: str, pairs: list[tuple[bytes, ...]], found: bytes) -> None:
         wrong = [f"{a.hex()} gives {c.hex()}, not {b.hex()}" for (a, b), c in zip(pairs, found.split(), strict=False) if b != c]
-        expect(not wrong and len(found.split()) == len(pairs), f"{name}, {way}: {wrong[:5] or found[:200]}")
+        expect_as_postgres((wrong[:5], len(found.split())), ([], len(pairs)), f"{name}, {way}")
 
     def ask(sql: bytes, *more: tuple[bytes, bytes]) -> bytes:
         wire.send((b"Q", sql + b"\0"), *more)
