@@ -311,7 +311,7 @@ static void every_command_has_help(void **state)
     expect_part("$S help local", 0, "--sql-port");
     expect_part("$S help nothing", 2, "there is no command \"nothing\"");
     expect_part("$S nothing", 2, "there is no command \"nothing\"");
-    expect_part("$S version", 0, "sherd 0.");
+    expect_part("$S version", 0, "sherd 1.");
 }
 
 /* ---- sherd local ---- */
