@@ -68,8 +68,6 @@ def preload_sanitizer():
     elif SANITIZER:
         os.execve(sys.executable, sys.orig_argv, {
             **os.environ, "SHERD_ENVIRONMENT_BEFORE_PRELOAD": json.dumps(dict(os.environ)), "LD_PRELOAD": SANITIZER,
-            # gRPC's last thread may still be exiting when a test forks, and ThreadSanitizer would end that child.
-            "TSAN_OPTIONS": os.environ.get("TSAN_OPTIONS", "") + " die_after_fork=0",
             "ASAN_OPTIONS": os.environ.get("ASAN_OPTIONS", "") + ":detect_leaks=0"})  # Python does not free its memory at exit.
 
 

@@ -277,17 +277,23 @@ def forks(cluster):
             finally:
                 os._exit(2)
         assert os.waitpid(child, 0)[1] == 0
+
+    def child_connects():
+        if SANITIZER:  # Unlike the C library, its runtime does not survive a fork while gRPC's last thread is exiting.
+            own = threading.active_count() + ("libtsan" in SANITIZER)
+            await_that(lambda: len(os.listdir("/proc/self/task")) <= own, "gRPC's threads have ended")
+        in_child(lambda: connect(cluster).value("SELECT 1") == "1")
     with connect(cluster) as db:
         db.rows("BEGIN")
         in_child(lambda: db.run("COMMIT").error[0] == failure(connect, cluster).sqlstate == "55000" and not db.close())
         assert db.run("SELECT 1").state == "T"
-    in_child(lambda: connect(cluster).value("SELECT 1") == "1")
+    child_connects()
     with socket.socket() as down:  # gRPC outlives a connection that had to try a host in vain.
         down.bind(("127.0.0.1", 0))
         for _ in range(5):
             with Sherd(endpoints=f"127.0.0.1:{down.getsockname()[1]},{address(cluster)}") as db:
                 db.rows("SELECT 1")
-            in_child(lambda: connect(cluster).value("SELECT 1") == "1")
+            child_connects()
 
 
 def credentials_are_renewed(_):
