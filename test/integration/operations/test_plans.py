@@ -435,11 +435,12 @@ def the_alert_returns_with_a_node(c):
     query(db, "CREATE EXTENSION IF NOT EXISTS pg_stat_statements; SELECT pg_stat_statements_reset()")
     await_that(lambda: not alerts(c), "earlier alerts end", PATIENCE_S)
     make_table(db, "refunds")
-    sql = "SELECT note FROM refunds WHERE shop = 1 AND customer = 5"
+    sql = f"SELECT note FROM refunds WHERE {DELAY} AND shop = 1 AND customer = 5"
     for _ in range(CALLS):
         query(other, sql)
     mislead(db, "refunds")
     await_plan([db], sql, "refunds_shop")
+    slow_down(db, "note FROM refunds")
     for _ in range(CALLS):
         query(db, sql)
     gauge = partial(metric, c.sql_port(1) + 3, "sherd_plan_regressions")
