@@ -25,7 +25,7 @@ ROOT = os.path.abspath(os.path.join(os.path.dirname(__file__), "..", "..", "..")
 COMPAT = os.path.join(ROOT, "test", "compat")
 FIRST = "23d42a3"
 RELEASES = [FIRST, "d8363f1", "85e77cb", "c6b0b39", "e0bc008", "87fa256", "532768d", "2b402de", "77299c8", "b0e992c4", "9e3f0c75",
-            "01a3210f", "6297497b", "6e94d49f", "9f2fcff0", "3effddca", "37401b06"]
+            "01a3210f", "6297497b", "6e94d49f", "9f2fcff0", "3effddca", "37401b06", "6daffb0e"]
 SHOPS = RELEASES[4:]  # their tables are in the schema "shop"
 
 
