@@ -130,6 +130,16 @@ void meta_seat_follow(struct meta_seat *x, struct meta_client *c)
     meta_listen(c, &x->listener);
 }
 
+static void report_members(struct group *g, Sherd__V1__ReplicaStatus *x)
+{
+    struct group_replica members[GROUP_REPLICAS_MAX];
+    size_t count = x->role == GROUP_LEADER_READY ? group_config(g, members, GROUP_REPLICAS_MAX) : 0;
+    for (size_t i = 0; i < count && i < GROUP_REPLICAS_MAX; i++) {
+        *(members[i].is_voter ? &x->voters : &x->learners) |= UINT64_C(1)
+                                                              << (members[i].replica_id % 64);
+    }
+}
+
 Sherd__V1__ReplicaStatus *meta_report_group(struct group *g, struct arena *a)
 {
     Sherd__V1__ReplicaStatus *x = ARENA_NEW(a, Sherd__V1__ReplicaStatus);
@@ -144,6 +154,7 @@ Sherd__V1__ReplicaStatus *meta_report_group(struct group *g, struct arena *a)
     x->last = group_last_index(g);
     x->lag = group_lag(g, false);
     x->behind = group_behind(g);
+    report_members(g, x);
     x->snapshot_bytes = group_unfit_snapshot_bytes(g);
     x->stranded_bytes = group_stranded_bytes(g);
     x->is_stopped = group_is_stopped(g);

@@ -28,6 +28,10 @@
  * after all, the map must not count a voter that the group does not have. It is marked as leaving, so
  * that the removal is tried again although the shard of a reference table wants learners.
  *
+ * A request can reach the group long after it was sent, for example from a metadata leader that was frozen.
+ * It may then remove a voter that the map counts, or add a member that has left the map. So each leader
+ * reports its members, and a group that differs from the map is changed back.
+ *
  * Garbage: the watermark goes to the leader of each shard that was written since it last got one, together
  * with the pins below it. It goes there once more when one of those pins has gone.
  */
@@ -59,6 +63,7 @@
 #define REPAIRS_PER_NODE 4u /* workers at a time, for each good node of the cluster */
 #define REPAIRS_MAX 256u
 #define SETTLE_MS 5000u /* a new metadata leader moves nothing before */
+#define REPORTED_MS 5000u /* until a leader's report has caught up with a change of its shard */
 #define STEPS_MAX 16                           /* of one worker */
 #define COPIES_MAX 8u                          /* that a node sends or gets at a time */
 #define COPY_BYTES_MAX ((uint64_t)512 << 20) /* of these, unless there is only one */
@@ -467,7 +472,37 @@ struct health {
     size_t stranded;     /* one whose old rows are to make room for a snapshot */
     size_t learner;      /* of the learners on good nodes, the furthest from the voters */
     size_t waiting;      /* one that does not get the log yet */
+    size_t expelled;     /* a voter on a ready node that has no vote in the group */
+    uint64_t stray;      /* the id of a member of the group that has left the map, or 0 */
 };
+
+/* A report that is out of date only causes requests that change nothing. */
+static void compare_with_group(const struct place *p, const Sherd__V1__ShardDesc *d,
+                               struct health *h)
+{
+    const Sherd__V1__ReplicaStatus *leader =
+        sched_report_of(p->sched, p->shard, p->shard->leader_node);
+    if (leader == NULL || leader->voters == 0 ||
+        loop_now_ns(p->sched->server->loop) - p->shard->desc_ns < ms_to_ns(REPORTED_MS)) {
+        return;
+    }
+    uint64_t strays = leader->voters | leader->learners;
+    for (size_t i = 0; i < d->n_replicas; i++) {
+        const Sherd__V1__ReplicaDesc *r = d->replicas[i];
+        uint64_t bit = UINT64_C(1) << (r->replica_id % 64);
+        strays &= ~bit;
+        if (replica_is_voter(r) && (leader->voters & bit) == 0 &&
+            place_node_is_ready(p->sched, r->node_id)) {
+            h->expelled = i;
+        }
+    }
+    /* An id that has left the map never returns to it. The newest one with the bit is taken. */
+    for (uint64_t age = 1; strays != 0 && h->stray == 0 && age <= 64 && age < d->next_replica_id;
+         age++) {
+        uint64_t id = d->next_replica_id - age;
+        h->stray = (strays >> (id % 64) & 1) != 0 ? id : 0;
+    }
+}
 
 /* A learner without room would keep the shard from splits, and from getting a replica elsewhere. */
 static bool gives_up_unfit(const struct place *p, const Sherd__V1__ShardDesc *d,
@@ -495,7 +530,9 @@ static struct health health_of(const struct place *p, const Sherd__V1__ShardDesc
                        .leaving = SIZE_MAX,
                        .diverged = SIZE_MAX,
                        .learner = SIZE_MAX,
-                       .waiting = SIZE_MAX};
+                       .waiting = SIZE_MAX,
+                       .expelled = SIZE_MAX};
+    compare_with_group(p, d, &h);
     h.stranded =
         voters_wanted(p) >= MOVE_VOTERS_MIN ? stranded_choose(p->sched, p->shard, d) : SIZE_MAX;
     size_t learner_near = SIZE_MAX, unfit = SIZE_MAX;
@@ -637,6 +674,16 @@ static struct status *shard_repair(struct fiber *f, struct place *p, Sherd__V1__
         }
         return r == NULL ? NULL : learner_promote(f, p, d, r);
     }
+    if (h.expelled != SIZE_MAX) {
+        LOGW("scheduler",
+             "the group of shard %" PRIu64 " lacks its voter on node %" PRIu64
+             ", which is added again",
+             d->shard_id, d->replicas[h.expelled]->node_id);
+        return learner_promote(f, p, d, d->replicas[h.expelled]);
+    }
+    if (h.stray != 0) {
+        TRY(change(f, p, d, REMOVE, h.stray, 0));
+    }
     if (h.leaving != SIZE_MAX && h.good_voters >= p->target) {
         return replica_drop(f, p, d, h.leaving);
     }
@@ -671,7 +718,7 @@ static bool needs_repair(const struct place *p, const Sherd__V1__ShardDesc *d)
     struct health h = health_of(p, d);
     if (may_drop_lost(p, d, &h) || h.lost_learner != SIZE_MAX || h.diverged != SIZE_MAX ||
         h.stranded != SIZE_MAX || h.leaving != SIZE_MAX || h.good_voters < voters_wanted(p) ||
-        has_surplus(p, &h)) {
+        has_surplus(p, &h) || h.expelled != SIZE_MAX || h.stray != 0) {
         return true;
     }
     return is_reference(d) ? h.waiting != SIZE_MAX || has_lost_table(p, d) ||

@@ -262,6 +262,7 @@ static bool take_entry(void *ctx, struct omap_entry *e)
     drop_desc(m, ss); /* a rescue may have given it another start */
     ss->desc = d;
     ss->entry = omap_entry_ref(e);
+    ss->desc_ns = loop_now_ns(m->server->loop);
     HASH_ADD_KEYPTR(by_key, m->shards_by_key, key.data, key.len, ss);
     count_shard(m, ss, 1);
     count_peers(m, d, 1);

@@ -60,6 +60,7 @@ struct sched_shard {
     /* Its descriptor in the map, or NULL. Only the place fiber may keep the pointer while it parks. */
     Sherd__V1__ShardDesc *desc;
     struct omap_entry *entry; /* that desc was decoded from */
+    uint64_t desc_ns;         /* when this leader first saw that entry */
     struct list due_link, backlog_links[SCHED_WORK_KINDS];
     /* These, and leader_node, are changed by the setters of sched_index.h. */
     struct shard_wish move; /* under way; a repair has no `from` */

@@ -531,6 +531,7 @@ static void compare_replicas(void)
 struct reports {
     struct {
         uint64_t node, shard, last, applied;
+        uint64_t voters, learners; /* as in ReplicaStatus */
         bool is_prepared;
     } items[REPORTS_MAX];
     int count;
@@ -543,6 +544,23 @@ static void behind(struct reports *r, const char *what, uint64_t shard, uint64_t
 {
     r->is_behind = true;
     snprintf(r->why, sizeof(r->why), "%s (shard %d, node %d)", what, (int)shard, (int)node);
+}
+
+/* The group of a shard has the voters that the map counts, and no member that the map does not name. */
+static void compare_members(struct reports *r, const struct shard_info *s)
+{
+    uint64_t voters = 0, named = 0;
+    for (size_t k = 0; k < s->replica_count; k++) {
+        named |= UINT64_C(1) << (s->replicas[k].replica_id % 64);
+        voters |= (uint64_t)s->replicas[k].is_voter << (s->replicas[k].replica_id % 64);
+    }
+    for (int i = 0; i < r->count; i++) {
+        if (r->items[i].shard == s->shard_id && r->items[i].voters != 0 &&
+            ((voters & ~r->items[i].voters) != 0 ||
+             ((r->items[i].voters | r->items[i].learners) & ~named) != 0)) {
+            behind(r, "a leader has other members than the map", s->shard_id, r->items[i].node);
+        }
+    }
 }
 
 /* Every replica that the map names is there and has applied all that any has. Only reference shards keep learners. */
@@ -570,6 +588,7 @@ static bool is_settled(void *ctx, const struct shard_info *s)
             behind(r, what, s->shard_id, s->replicas[k].node_id);
         }
     }
+    compare_members(r, s);
     return !r->is_behind;
 }
 
@@ -680,6 +699,8 @@ static bool are_applied(void *ctx)
             all->items[all->count].shard = r[k]->shard_id;
             all->items[all->count].last = r[k]->last;
             all->items[all->count].applied = r[k]->applied;
+            all->items[all->count].voters = r[k]->voters;
+            all->items[all->count].learners = r[k]->learners;
             all->items[all->count++].is_prepared = r[k]->prepared > 0;
             const struct replica *own =
                 server_replica(cluster_home(&c->nodes[i], r[k]->shard_id)->shards, r[k]->shard_id);

@@ -356,6 +356,7 @@ static void report_members(const struct fake *k, Sherd__V1__ReplicaStatus *out)
 {
     for (const struct fake_replica *r = k->replicas; r < k->replicas + k->count; r++) {
         out->behind |= (uint64_t)(r->is_behind || r->stranded_bytes != 0) << (r->id % 64);
+        *(r->is_voter ? &out->voters : &out->learners) |= (uint64_t)r->is_added << (r->id % 64);
         out->snapshot_bytes = r->stranded_bytes != 0 ? k->bytes : out->snapshot_bytes;
     }
 }

@@ -417,6 +417,41 @@ static void a_removal_gives_no_leadership_to_a_drained_node(void **state)
     end();
 }
 
+/* A frozen metadata leader can send a removal after its successor has made that replica a voter. */
+static void a_voter_that_a_late_request_removes_is_added_again(void **state)
+{
+    (void)state;
+    begin(7, 3, 3);
+    observer = 1;
+    world_advance(&w, 2 * SECOND);
+    struct fake_replica *r = &fakes[0].replicas[fakes[0].replicas[0].node == fakes[0].leader];
+    r->is_voter = r->is_added = false;
+    world_advance(&w, 6 * SECOND);
+    look();
+    assert_true(r->is_voter);
+    replicas_agree(2, 3);
+    end();
+}
+
+static void a_learner_that_a_late_request_adds_is_removed_again(void **state)
+{
+    (void)state;
+    begin(7, 4, 3);
+    observer = 2;
+    world_advance(&w, 2 * SECOND);
+    struct fake_replica gone = fakes[0].replicas[fakes[0].replicas[0].node == fakes[0].leader];
+    put_state(gone.node, SHERD__V1__NODE_STATE__NODE_DRAINING);
+    world_advance(&w, 4 * SECOND);
+    assert_null(replica_find(&fakes[0], gone.id));
+    gone.is_voter = false;
+    fakes[0].replicas[fakes[0].count++] = gone;
+    world_advance(&w, 6 * SECOND);
+    look();
+    assert_null(replica_find(&fakes[0], gone.id));
+    replicas_agree(2, 3);
+    end();
+}
+
 static void one_node_grows_to_three(void **state)
 {
     (void)state;
@@ -836,6 +871,8 @@ int main(void)
         cmocka_unit_test(a_node_that_dies_holds_up_no_move),
         cmocka_unit_test(a_draining_node_is_emptied),
         cmocka_unit_test(a_removal_gives_no_leadership_to_a_drained_node),
+        cmocka_unit_test(a_voter_that_a_late_request_removes_is_added_again),
+        cmocka_unit_test(a_learner_that_a_late_request_adds_is_removed_again),
         cmocka_unit_test(one_node_grows_to_three),
         cmocka_unit_test(leaders_are_spread),
         cmocka_unit_test(a_stranded_replica_is_made_again),
