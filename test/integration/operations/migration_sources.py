@@ -235,7 +235,8 @@ def tables_of_18(pg, cluster):
     query(m.on_source(), "UPDATE ONLY price SET net = -2, note = ''; UPDATE lease SET days = '[1,3)'")
     m.run("verify")
     m.run("cutover")
-    query(m.in_cluster(), "UPDATE price SET net = -4, note = ''; UPDATE lease SET room = 2; INSERT INTO sale VALUES (2, 2)")
+    query(m.in_cluster(), """UPDATE price SET net = -4, note = ''; UPDATE lease SET room = 2;
+                             INSERT INTO calendar VALUES (2); INSERT INTO sale VALUES (2, 2)""")
     m.run("back")
     for sql in ("SELECT id, gross FROM price ORDER BY 1", "SELECT twice FROM sale ORDER BY day", "SELECT lease::text FROM lease",
                 """SELECT conrelid::regclass::text, conname, conislocal, pg_get_constraintdef(oid), obj_description(oid, 'pg_constraint')
