@@ -112,20 +112,17 @@ static struct status *send_guard(struct fiber *f, struct txn *t, Sherd__V1__Rese
     return txn_learn_handle(t, txn_part(t, q->shard_id), reply->handle);
 }
 
-struct status *txn_guard(struct fiber *f, struct txn *t, const struct txn_guards *g)
+static bool may_guard(const struct txn *t)
 {
-    if (t->options.read_only || t->options.as_of != 0 ||
-        !version_has(meta_version(t->router->meta), FEATURE_CLAIMS)) {
-        return NULL;
-    }
+    return !t->options.read_only && t->options.as_of == 0 &&
+           version_has(meta_version(t->router->meta), FEATURE_CLAIMS);
+}
+
+static struct status *send_guards(struct fiber *f, struct txn *t, const struct txn_guards *g)
+{
     SCOPED_ARENA(a);
     struct guard_places places = {.a = a};
     find_places(t->router, g, &places);
-    t->options.reserves = false;
-    txn_cannot_rerun(t); /* A split would end the guards. */
-    metric_add(metric_counter("sherd_txn_guarded_total", NULL,
-                              "Runs of a statement that kept others from writing to its tables"),
-               1);
     Sherd__V1__ReserveRequest q = SHERD__V1__RESERVE_REQUEST__INIT;
     q.guarded_tables = ARENA_ARRAY(a, uint32_t, g->count + 1);
     q.guard_ms = g->guard_ms;
@@ -138,4 +135,23 @@ struct status *txn_guard(struct fiber *f, struct txn *t, const struct txn_guards
         TRY(send_guard(f, t, &q));
     }
     return NULL;
+}
+
+struct status *txn_guard(struct fiber *f, struct txn *t, const struct txn_guards *g)
+{
+    if (!may_guard(t)) {
+        return NULL;
+    }
+    t->options.reserves = false;
+    txn_cannot_rerun(t); /* A split would end the guards. */
+    metric_add(metric_counter("sherd_txn_guarded_total", NULL,
+                              "Runs of a statement that kept others from writing to its tables"),
+               1);
+    return send_guards(f, t, g);
+}
+
+struct status *txn_end_guards(struct fiber *f, struct txn *t, const struct txn_guards *g)
+{
+    struct txn_guards expired = {.tables = g->tables, .count = g->count};
+    return may_guard(t) ? send_guards(f, t, &expired) : NULL;
 }

@@ -127,6 +127,26 @@ def idle_holder(c):
     query(idle, "COMMIT")
 
 
+def guard_beside_a_rewrite(c):
+    """A guarded try waits for a rewrite, whose own transactions wait for the guard. That would last for at least 10 s."""
+    conn = c.connect(1)
+    query(conn, """CREATE TABLE rewritten AS SELECT i AS id, 0 AS n FROM generate_series(1, 300) i; CREATE SEQUENCE tries;
+                   SELECT pg_advisory_lock(i) FROM generate_series(1, 4) i""")
+    statement = POOL.submit(query, c.connect(2), """DO $$DECLARE total bigint := (SELECT sum(n) FROM rewritten);
+        BEGIN PERFORM pg_advisory_xact_lock(nextval('tries')); INSERT INTO report VALUES (total); END$$""")
+    for number in range(1, 5):
+        await_that(lambda: query(conn, f"SELECT 1 FROM pg_locks WHERE NOT granted AND objid = {number}"), f"try {number} has read", 60)
+        query(conn, "UPDATE rewritten SET n = n + 1 WHERE id = 1")
+        if number == 4:
+            rewrite = POOL.submit(query, c.connect(1), "ALTER TABLE rewritten ALTER n TYPE bigint USING n + 1")
+            await_that(lambda: query(conn, "SELECT 1 FROM pg_stat_activity WHERE query LIKE 'ALTER%' AND wait_event_type = 'Lock'"),
+                       "the rewrite waits for the fourth try", 60)
+        query(conn, f"SELECT pg_advisory_unlock({number})")
+    rewrite.result(timeout=9)
+    statement.result()
+    assert reported(conn) == 304
+
+
 def migrations(c):
     """Transactions that cannot be replayed, while their shard changes its leader again and again."""
     conn = c.connect(1)
@@ -203,7 +223,8 @@ def analyze_beside_changes(c):
     altering.result()
 
 
-CASES = (beside_writers, large_results, extended, idle_holder, hidden_keys, cascades, migrations, analyze_beside_changes)
+CASES = (beside_writers, large_results, extended, idle_holder, guard_beside_a_rewrite, hidden_keys, cascades, migrations,
+         analyze_beside_changes)
 
 
 def main():
