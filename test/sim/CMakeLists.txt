@@ -32,6 +32,9 @@ sherd_add_test(sherd_sim_update_across_split COMMAND sherd_sim --seed 727 --loop
 # A node makes a replica from its stale shard map while the scheduler asks it for that replica's successor.
 sherd_add_test(sherd_sim_stale_new_replica COMMAND sherd_sim --seed 5595 --loops 3 --equal-settings
   NEEDS sherd_sim TIMEOUT 60 LABELS sim)
+# A subscription's run takes the slot while a REFRESH compares the source's history.
+sherd_add_test(sherd_sim_overtaken_refresh COMMAND sherd_sim --seed 100184 --workload subscription
+  NEEDS sherd_sim TIMEOUT 60 LABELS sim)
 
 # Broken links and lost leaders: clients keep committing. Before cluster version 7 there are no detours, which the check must notice.
 sherd_add_test(sherd_sim_partial_checked COMMAND sherd_sim --partial --seed 1000001 --seeds 13 NEEDS sherd_sim TIMEOUT 600 LABELS sim)

@@ -90,6 +90,8 @@ static struct status *read_slot(struct history_inquiry *q, bool *out_is_active)
     return NULL;
 }
 
+static bool is_overtaken(const struct history_inquiry *q, bool is_slot_in_use);
+
 /* Its position may still move for as long as somebody reads it. */
 static struct status *await_slot(struct history_inquiry *q, uint64_t most_ms)
 {
@@ -100,7 +102,7 @@ static struct status *await_slot(struct history_inquiry *q, uint64_t most_ms)
         if (!is_active) {
             return NULL;
         }
-        if (retry_elapsed_ms(q->f, &retry) >= most_ms) {
+        if (retry_elapsed_ms(q->f, &retry) >= most_ms || is_overtaken(q, true)) {
             return status_sql(UNAVAILABLE, "55006", "replication slot \"%s\" is %s on the source",
                               q->sub->slot_name,
                               q->slot_lsn != 0 ? "in use" : "still being created");
@@ -394,6 +396,7 @@ static bool has_evidence(const progress *p)
 struct status *history_inquire(struct history_inquiry *q)
 {
     progress *p = q->stored = q->rows.position;
+    q->first_position = p->position;
     TRY(upstream_identify(q->f, q->source, q->a, &q->now));
     if (!has_evidence(p)) {
         begin_evidence(q);
@@ -429,27 +432,35 @@ static bool is_trusted(const progress *p, const struct upstream_identity *now)
                                 strcmp(now->started, p->server->started) == 0);
 }
 
+/* Whether a run has passed the check since q->rows were read. It then keeps the slot. Each node of sherd
+ * has its own start time, so a run that reads through another node shows only by its progress. */
+static bool is_overtaken(const struct history_inquiry *q, bool is_slot_in_use)
+{
+    SCOPED_ARENA(a);
+    struct progress_rows latest;
+    if (q->router == NULL ||
+        status_consume(progress_table_peek(q->f, q->router, a, q->sub, &latest))) {
+        return false;
+    }
+    return is_trusted(latest.position, &q->now) ||
+           (is_slot_in_use && upstream_is_sherd(q->source) &&
+            latest.position->position > q->first_position);
+}
+
 struct status *history_confirm(struct fiber *f, struct router *r, struct arena *a,
                                const Sherd__V1__Subscription *sub, struct upstream *source)
 {
-    struct history_inquiry q = {.f = f, .a = a, .sub = sub, .source = source};
+    struct history_inquiry q = {.f = f, .a = a, .sub = sub, .source = source, .router = r};
     TRY(upstream_identify(f, source, a, &q.now));
-    TRY(progress_table_peek(f, r, a, sub, &q.rows));
     for (int attempt = 1;; attempt++) {
-        uint64_t before = q.rows.position->position;
+        TRY(progress_table_peek(f, r, a, sub, &q.rows));
         struct status *st = is_trusted(q.rows.position, &q.now) ? NULL : history_inquire(&q);
-        if (st == NULL || status_consume(progress_table_peek(f, r, a, sub, &q.rows))) {
-            return st;
-        }
-        /* Meanwhile a run may have passed the check, and taken the slot. Each node of sherd has its
-         * own start time, so a run that reads through another node shows only by its progress. */
-        bool may_be_run = upstream_is_sherd(source) && strcmp(st->sqlstate, "55006") == 0;
-        if (is_trusted(q.rows.position, &q.now) ||
-            (may_be_run && q.rows.position->position > before)) {
+        bool is_slot_in_use = st != NULL && strcmp(st->sqlstate, "55006") == 0;
+        if (st == NULL || is_overtaken(&q, is_slot_in_use)) {
             status_free(st);
             return NULL;
         }
-        if (!may_be_run || attempt == CONFIRM_ATTEMPTS) {
+        if (!is_slot_in_use || !upstream_is_sherd(source) || attempt == CONFIRM_ATTEMPTS) {
             return st;
         }
         status_free(st);

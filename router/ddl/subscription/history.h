@@ -41,10 +41,12 @@ struct history_inquiry {
     const Sherd__V1__Subscription *sub;
     struct progress_rows rows;
     struct upstream *source;   /* a replication connection */
+    struct router *router;     /* NULL unless a run of the subscription may begin meanwhile */
     bool is_in_doubt, has_gap; /* what an error has been about */
     /* The rest is zero at first. */
     Sherd__V1__SubscriptionProgress *stored; /* rows.position */
     struct upstream_identity now;
+    uint64_t first_position; /* as it was stored, before the inquiry could change it */
     uint64_t slot_lsn;
     bool is_same_process; /* as when the evidence was stored, or there is none */
 };
