@@ -825,11 +825,32 @@ static void wipe_dropped_fiber(struct fiber *f, struct cluster_node *n, void *ar
     *(bool *)arg = true;
 }
 
+static bool count_shard(void *ctx, const struct shard_info *s)
+{
+    (void)s;
+    ++*(int *)ctx;
+    return true;
+}
+
+static int shard_total(void)
+{
+    int count = 0;
+    struct slice all = slice_make(NULL, 0);
+    shard_map_scan(world.cluster.nodes[1].meta, all, all, count_shard, &count);
+    return count;
+}
+
+/* Shards are merged one after the other, each after moves of its own. That is no stall. */
 static void await_applied(void)
 {
     static struct reports found;
-    if (!sim_run(world.cluster.sim, now() + 30 * SECOND, are_applied, &found)) {
-        cluster_stuck(&world.cluster, "30 s later: %s", found.why);
+    int before = shard_total();
+    while (!sim_run(world.cluster.sim, now() + 30 * SECOND, are_applied, &found)) {
+        int left = shard_total();
+        if (left >= before) {
+            cluster_stuck(&world.cluster, "30 s later: %s", found.why);
+        }
+        before = left;
     }
 }
 
