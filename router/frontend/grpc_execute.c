@@ -71,6 +71,12 @@ static struct status *read_params(struct session *s, struct prepared *p,
     return NULL;
 }
 
+/* Each call of the session forgets the cancels that came before it. A client that has gone sends no other. */
+static struct status *check_cancel(const struct fiber *f)
+{
+    return fiber_is_cancelled(f) ? &status_cancelled : NULL;
+}
+
 static struct status *run_statement(struct fiber *f, struct execution *x)
 {
     const Sherd__V1__BatchStatement *b = x->batch[x->at];
@@ -80,6 +86,7 @@ static struct status *run_statement(struct fiber *f, struct execution *x)
     const struct datum *params = NULL;
     TRY(find_prepared(f, x, b, &p));
     TRY(read_params(s, p, b, session_bind_arena(s), &params));
+    TRY(check_cancel(f));
     TRY(session_bind(f, s, slice_str(""), p, params, (int)b->n_params, NULL, 0));
     struct portal *portal = session_portal(s, slice_str(""));
     const struct plan_column *columns = NULL;
@@ -92,6 +99,7 @@ static struct status *run_statement(struct fiber *f, struct execution *x)
         session_expect_sync(s);
     }
     bool is_suspended = false;
+    TRY(check_cancel(f));
     return session_execute(f, s, portal, 0, &g->sink, &is_suspended);
 }
 
@@ -149,6 +157,7 @@ static struct status *run_request(struct fiber *f, struct execution *x)
         return status_sql(INVALID, "08P01",
                           "a request with a batch cannot also have sql, prepared or params");
     }
+    TRY(check_cancel(f));
     if (x->count > 0) {
         return run_batch(f, x);
     }

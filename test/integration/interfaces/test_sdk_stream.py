@@ -147,6 +147,17 @@ def results_are_taken_one_by_one(s: Server) -> None:
         await_that(lambda: not db.rows("SELECT FROM pg_stat_activity WHERE wait_event = 'PgSleep'"), "the sleep ends", 60)
 
 
+def a_reset_ends_a_call_that_is_about_to_begin(s: Server) -> None:
+    """About every fourth reset reaches the server between the call's arrival and the start of its statement."""
+    with connect(s) as admin:
+        for _ in range(40):
+            with connect(s) as db:
+                db.send(polled(SLEEP))
+                must(sdk.poll(db.c, C.byref(Pointer())))
+                must(sdk.reset(db.c))
+        await_that(lambda: admin.value("SELECT count(*) FROM pg_stat_activity WHERE state = 'active'") == "1", "all sleeps end", 60)
+
+
 def a_cancel_or_a_timeout_ends_one_call(s: Server) -> None:
     for stream in BOTH_WAYS:
         with connect(s) as admin, connect(s, stream) as db:
@@ -396,8 +407,9 @@ def a_revoked_certificate_ends_an_open_stream(_: Server) -> None:
 def main() -> int:
     cases = [the_work_for_a_statement_has_a_budget, calls_and_pipelines_agree_with_libpq,
              a_deep_pipeline_with_large_results_does_not_stall, no_stream_passes_the_megabyte_that_a_proxy_allows,
-             later_calls_see_what_earlier_ones_have_changed, results_are_taken_one_by_one, a_cancel_or_a_timeout_ends_one_call,
-             nothing_runs_after_the_session_has_ended, a_commit_that_was_sent_ahead_makes_the_outcome_unknown,
+             later_calls_see_what_earlier_ones_have_changed, results_are_taken_one_by_one, a_reset_ends_a_call_that_is_about_to_begin,
+             a_cancel_or_a_timeout_ends_one_call, nothing_runs_after_the_session_has_ended,
+             a_commit_that_was_sent_ahead_makes_the_outcome_unknown,
              a_stopped_pipeline_leaves_no_half_transaction, a_transaction_ends_the_calls_that_its_body_has_left,
              a_changed_statement_fails_its_transaction, no_retry_is_advised_after_a_commit,
              a_body_that_keeps_a_result_leaves_no_transaction, a_late_program_is_not_a_silent_server,
