@@ -3,6 +3,7 @@
 Needs python3-grpcio and python3-protobuf, and protoc for the reflection service's own messages (from
 the project's .proto files)."""
 import os
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -22,7 +23,7 @@ def _reflection_module():
     namespace = {"__name__": "sherd_reflection_pb2"}
     with open(path) as f:
         exec(compile(f.read(), path, "exec"), namespace)
-    subprocess.run(["rm", "-rf", out], check=True)
+    shutil.rmtree(out)
     return namespace
 
 

@@ -13,6 +13,7 @@ import subprocess
 import sys
 import tempfile
 import threading
+from concurrent.futures import ThreadPoolExecutor
 
 import psycopg2
 
@@ -243,10 +244,12 @@ def detach(s):
     share(s, "free", options="EXPIRES '1h'")
     refused(s.db, "SELECT 1; ALTER DATABASE free IS_BRANCH false", "25001")
     refused(s.db, "ALTER DATABASE free IS_BRANCH true", "22023")
-    with session(s, "free") as blocker, session(s, "sherd") as db:
+    with session(s, "free") as blocker, session(s, "sherd") as db, ThreadPoolExecutor() as pool:
         query(blocker, "BEGIN; DELETE FROM log")
-        query(db, "SET statement_timeout = '300ms'")
-        refused(db, "ALTER DATABASE free IS_BRANCH false", "57014")
+        refusal = pool.submit(refused, db, "ALTER DATABASE free IS_BRANCH false", "57014")
+        comes(s.db, "SELECT 1 FROM sherd_lock_waits")  # A job that ends just as it is cancelled would give 08007.
+        db.cancel()
+        refusal.result()
         comes(s.db, "SELECT 1 FROM sherd_branches WHERE branch = 'free' AND state = 'branch' AND expires IS NULL")
     query(s.db, "ALTER DATABASE free EXPIRES '1h'")
     stop, written = threading.Event(), []

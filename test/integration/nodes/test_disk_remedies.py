@@ -39,9 +39,9 @@ def state_bytes(s):
     return int(subprocess.run(["du", "-sk", os.path.join(s.data, "state")], capture_output=True).stdout.split()[0]) << 10
 
 
-def give_up_history(conn):
+def give_up_history(conn, keep_low=lambda: None):
     del conn.notices[:]
-    await_that(lambda: query(conn, "VACUUM") or conn.notices, "VACUUM gives up history")
+    await_that(lambda: keep_low() or query(conn, "VACUUM") or conn.notices, "VACUUM gives up history")
     expect("WARNING" not in "".join(conn.notices), str(conn.notices))
 
 
@@ -77,8 +77,7 @@ def notifications():
         expect(s.stop() == 0, s.text())
         conn = start(4)
         send(conn, 1)
-        make_low(s, disk)
-        give_up_history(conn)
+        give_up_history(conn, lambda: make_low(s, disk))  # The node frees space of its own when it is low.
         await_that(lambda: state_bytes(s) < 2 * MB, "the space of the old notifications comes back")
         expect(state_bytes(s) > MB // 2, "the new notifications are gone too")
 
@@ -106,8 +105,7 @@ def rest_of_a_slot():
     with small_disk() as (s, disk):
         conn = fill_journal(s, 2)
         query(conn, "SELECT pg_drop_replication_slot('s')")
-        make_low(s, disk)
-        await_that(lambda: give_up_history(conn) or state_bytes(s) < MB, "the space of the changes comes back")
+        await_that(lambda: give_up_history(conn, lambda: make_low(s, disk)) or state_bytes(s) < MB, "the space of the changes comes back")
 
 
 def large_object():

@@ -34,7 +34,8 @@ from operations.test_security import reload
 
 
 def mistake(stack):
-    a, b = pair(stack, "CREATE TABLE t (k int PRIMARY KEY); CREATE TABLE u (k int)", "--delay", "1h")
+    """With a longer delay, --at would be rounded down by more than a round, and could lose the first changes too."""
+    a, b = pair(stack, "CREATE TABLE t (k int PRIMARY KEY); CREATE TABLE u (k int)", "--delay", "10m")
     for sql in "INSERT INTO t VALUES (1)", *map(subscribe, ["stays", "goes", "changes"]), "ALTER SYSTEM SET lock_timeout = '1h'":
         a.sql(sql)
     b.catch_up(a, "stored_ts")
