@@ -44,7 +44,7 @@ def django(servers):
     manage("loaddata", "rows.json")
     expect(manage("dumpdata", "shop") == rows, "loaddata does not bring back what dumpdata wrote")
     manage("migrate", "shop", "zero")
-    expect(not ours.query("SELECT FROM pg_class WHERE relname LIKE 'shop%'"), "the shop is not gone")
+    expect(not ours.query("SELECT 1 FROM pg_class WHERE relname LIKE 'shop%'"), "the shop is not gone")
 
 
 if __name__ == "__main__":

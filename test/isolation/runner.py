@@ -131,6 +131,7 @@ class Stage:
         for statement in self.spec.tables.replace("$SHARDED", self.target.sharded).split(";"):
             if statement.strip():
                 self.sql(statement)
+        self.target.await_shards()
         with self.target.control.cursor() as cur:
             cur.execute("SELECT table_name FROM information_schema.tables WHERE table_schema = %s"
                         " AND table_type = 'BASE TABLE' ORDER BY 1", (self.schema,))

@@ -51,6 +51,9 @@ class Target:
     settings = []  # statements of each session
     names_level = True
 
+    def await_shards(self):
+        """Returns when new tables have their shards. A split during a permutation could end its transactions."""
+
     def key(self, _, pid):
         return pid
 
@@ -196,6 +199,11 @@ class Sharded(Sherd):
         self.controls = [self.connect(i) for i in range(3)]
         self.control = self.controls[0]
         return self
+
+    def await_shards(self):
+        with self.control.cursor() as cur:
+            await_that(lambda: cur.execute("SELECT 1 FROM sherd_jobs WHERE kind = 'presplit'") or not cur.fetchall(),
+                       "the tables have their shards")
 
     def __exit__(self, *args):
         self.cluster.__exit__(*(args or (None, None, None)))

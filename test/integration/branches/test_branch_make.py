@@ -287,7 +287,7 @@ def beside_schema_changes(s):
         finally:
             is_done.set()
         work.result()
-    await_that(lambda: not query(s.connect(), "SELECT FROM sherd_jobs WHERE kind = 'restore'"), "the cancelled jobs end")
+    await_that(lambda: not query(s.connect(), "SELECT 1 FROM sherd_jobs WHERE kind = 'restore'"), "the cancelled jobs end")
 
 
 def at_the_limit(s):

@@ -367,7 +367,7 @@ def pins_and_schema_changes(c):
     mislead(db, "carts")
     state = "SELECT is_followed, problem FROM sherd_pinned_plans"
     expect(query(db, state) == [(True, None)] and not query(c.admin, state), "the pin is not that of its database")
-    expect(not query(db, "SELECT FROM pg_description WHERE objoid = 'carts'::regclass"), "the pin is shown as a comment")
+    expect(not query(db, "SELECT 1 FROM pg_description WHERE objoid = 'carts'::regclass"), "the pin is shown as a comment")
 
     query(db, "DROP INDEX carts_customer")
     expect(query(db, state) == [(False, 'index "carts_customer" does not exist')], query(db, state))
