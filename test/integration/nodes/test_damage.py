@@ -290,7 +290,8 @@ class Case:
         spares_tables = self.scope == "all three" and node == self.victims[-1]
         names = [name for name in files if not (spares_tables and is_state_table(name))]
         if self.is_killed:  # A kill during a sync leaves a record in the log that its mirror lacks, and so cannot repair.
-            names = [name for name in names if not name.endswith(".log") or len(files.get(mirror_of(name), files[name])) >= len(files[name])]
+            names = [name for name in names
+                     if not name.endswith(".log") or len(files.get(mirror_of(name), files[name])) >= len(files[name])]
         if self.hits_both_copies:
             names = [name for name in names if "/" in name and mirror_of(name) in files]
         name = choose_file(self.rng, names)
