@@ -5,7 +5,7 @@
  */
 #include "grpc_hub.h"
 
-#include "base/name_lookup.h"
+#include "base/net/name_lookup.h"
 
 #include <string.h>
 

@@ -1,5 +1,5 @@
-/* See base/name_lookup.h. One mutex guards the names and their waits; no lookup runs under it. */
-#include "base/name_lookup.h"
+/* See base/net/name_lookup.h. One mutex guards the names and their waits; no lookup runs under it. */
+#include "base/net/name_lookup.h"
 #include "base/loop/system_clock.h"
 
 #include "base/mem.h"

@@ -20,7 +20,7 @@
 #include "base/check.h"
 #include "base/loop_uv.h"
 #include "base/mem.h"
-#include "base/name_lookup.h"
+#include "base/net/name_lookup.h"
 #include "outbox.h"
 
 #include <arpa/inet.h>
