@@ -181,6 +181,7 @@
     X(ddl_tag, UNSEEN, OWN, ALONG, "") \
     \
     X(identity.login, FIXED, GIVEN, ALONG, "") \
+    X(identity.left_out, FIXED, OWN, ALONG, "") \
     X(identity.revision, DERIVED, OWN, ALONG, "from settings and the catalog") \
     X(identity.current, DERIVED, OWN, ALONG, "from settings and the catalog") \
     X(identity.name, DERIVED, OWN, ALONG, "from settings and the catalog") \
@@ -220,7 +221,8 @@
     RESTORED(settings) RESTORED(encoding) RESTORED(tenant) RESTORED(notify) \
     OWN(seat) OWN(link) OWN(router) OWN(id) OWN(secret) OWN(user) OWN(database) OWN(database_id) \
     OWN(client) OWN(login_method) OWN(outside_user) OWN(tls) OWN(events) OWN(account) OWN(on_lost) \
-    OWN(lost_ctx) OWN(knows_domain_arrays) OWN(identity.login) OWN(inner.unnamed_cursors) \
+    OWN(lost_ctx) OWN(knows_domain_arrays) OWN(identity.login) OWN(identity.left_out) \
+    OWN(inner.unnamed_cursors) \
     OF_TXN(undo) OF_TXN(undo_count) OF_TXN(descriptors) OF_TXN(txn) OF_TXN(schema) OF_TXN(deferred) \
     OF_TXN(state) OF_TXN(modes) OF_TXN(has_modes) OF_TXN(block_has_query) OF_TXN(txn_now_us) \
     OF_TXN(xid) OF_TXN(has_txn_number) OF_TXN(imported_snapshot) OF_TXN(slot_moved_before) \
@@ -361,6 +363,7 @@
     X(is_being_contacted, SCOPED, OWN, NEVER, "") \
     X(has_overlapped, UNSEEN, OWN, NEVER, "") \
     X(calls_under_way, SCOPED, OWN, NEVER, "") \
+    X(sent_attempt, UNSEEN, OWN, NEVER, "only the commit uses it") \
     X(answer, UNSEEN, OWN, NEVER, "") \
     X(answer_commit, UNSEEN, OWN, NEVER, "")
 
