@@ -199,7 +199,7 @@ static void take_reply(struct call *k, Sherd__V1__ExecuteReply *m)
     sherd_connection *c = k->connection;
     k->has_replies = true;
     k->has_committed |= strcmp(m->tag, "COMMIT") == 0;
-    k->has_completed |= m->done;
+    k->has_changed_state |= m->done && !m->keeps_state;
     c->commits += m->done && c->transaction == SHERD_IDLE && !is_control(m->tag);
     c->is_unused = false;
     take_state(c, m);
@@ -321,7 +321,7 @@ static void miss_report(struct call *k)
 {
     sherd_connection *c = k->connection;
     c->has_unknown_state |= (may_commit(k) && c->session.has_changes) ||
-                            (c->session.has_reports && k->has_completed && !k->only_controls);
+                            (c->session.has_reports && k->has_changed_state && !k->only_controls);
 }
 
 void call_break(struct call *k, struct status *st)

@@ -210,7 +210,7 @@ struct call {
     bool is_failing; /* While asking: its request is meant to fail the transaction. */
     void *answer; /* while preparing or asking: the last message */
     bool was_idle, is_repeated, has_replies, has_report, has_committed;
-    bool has_completed; /* a statement */
+    bool has_changed_state; /* A completed statement may have changed the session for good. */
     struct status *error; /* with which it has ended; the result takes it */
 
     struct arena *reply_arena;

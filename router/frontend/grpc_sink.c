@@ -55,6 +55,12 @@ static struct status *send(struct fiber *f, struct grpc_sink *g, Sherd__V1__Exec
     return st;
 }
 
+static bool has_kept_state(const struct grpc_sink *g)
+{
+    return !session_is_lost(g->session) &&
+           client_committed_digest(g->session) == g->committed_digest;
+}
+
 struct status *grpc_sink_report(struct fiber *f, struct grpc_sink *g, const struct status *st,
                                 bool has_session, uint64_t *io_known_state,
                                 uint64_t notifications_sent)
@@ -74,8 +80,7 @@ struct status *grpc_sink_report(struct fiber *f, struct grpc_sink *g, const stru
         *io_known_state = report.state != NULL ? report.state->version : *io_known_state;
         g->has_locks = advisory_is_held(g->session, false);
     } else if (g->feed != NULL) { /* Its end may have released locks, so its state is not sent. */
-        m.changes_state = session_is_lost(g->session) ||
-                          client_committed_digest(g->session) != g->committed_digest;
+        m.changes_state = !has_kept_state(g);
     }
     report.transaction = transaction;
     m.report = &report;
@@ -245,6 +250,7 @@ static struct status *sink_complete(struct fiber *f, struct sink *s, const char 
     m.row_count = in_tag != 0 ? in_tag : g->row_count;
     m.transaction = status;
     m.changes_state = client_commit_changes_state(g->session);
+    m.keeps_state = g->wants_report && has_kept_state(g);
     g->row_count = 0;
     return send(f, g, &m);
 }
@@ -380,6 +386,7 @@ void grpc_sink_init(struct grpc_sink *g, struct grpc_relay *relay, struct sessio
         .feed = feed,
         .binary = q->binary_results,
         .is_bundling = q->bundle,
+        .wants_report = q->report,
         .is_alone = q->n_batch == 0 && rest[strspn(rest, "; \t\r\n")] == '\0',
         .has_locks = advisory_is_held(s, false),
         .committed_digest = q->report ? client_committed_digest(s) : 0,

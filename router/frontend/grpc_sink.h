@@ -33,6 +33,7 @@ struct grpc_sink {
     struct copy_feed *feed; /* NULL: the client does not know COPY, or has no session */
     bool binary;
     bool is_bundling;
+    bool wants_report;
     bool is_alone;             /* The request has only one statement. */
     bool is_discarding;        /* The client wants no more rows. */
     bool is_abandoned;         /* So the sink has cancelled the query. */

@@ -530,6 +530,29 @@ def calls_without_a_report(_):
             assert unanswered.error[0] in ("08006", "08007") and db.run("SELECT 1").error == error, sql
 
 
+def a_call_that_breaks_after_its_first_statement(_):
+    cases = {"UPDATE t SET i = i + 1": None, "SET app.x = 1": None, "SELECT setseed(0)": "57P01", "PREPARE p AS SELECT": "57P01"}
+    with Server() as s, ExitStack() as stack:
+        at = f"127.0.0.1:{s.start().ports['grpc']}"
+        s.connect().cursor().execute("CREATE TABLE t AS SELECT 1 AS i")
+        clients = {sql: stack.enter_context(Sherd(endpoints=at)) for sql in cases}
+        with ExitStack() as results:
+            readers = []
+            for sql, db in clients.items():
+                call, result = Call([(f"{sql}; SELECT pg_sleep(100)", ())]), Pointer()
+                db.rows("BEGIN")
+                db.start(call, result)
+                results.callback(sdk.result_free, result)
+                readers.append(db.read(call, result))
+                assert any(isinstance(item, tuple) for item in readers[-1]), f"{sql} has no tag"
+            s.stop(signal.SIGKILL)
+            assert [failure(list, rest).sqlstate for rest in readers] == ["08006"] * len(cases)
+        s.start()
+        for sql, db in clients.items():
+            must(sdk.rollback(db.c))
+            assert (db.run("SELECT 1").error or [None])[0] == cases[sql], (sql, db.told)
+
+
 def a_stopping_node_asks_for_a_retry(_):
     with Server() as s, ThreadPoolExecutor(1) as thread:
         at = f"127.0.0.1:{s.start().ports['grpc']}"
@@ -570,7 +593,7 @@ def main():
              a_stopping_node_asks_for_a_retry, state_that_was_committed_without_a_report,
              a_set_outlasts_a_changed_default, a_new_session_that_differs_is_reported, a_statement_keeps_its_meaning_or_fails,
              what_is_not_restored_is_reported, a_lost_currval_is_reported_when_it_is_missed, another_role_with_the_same_name_is_refused,
-             calls_without_a_report, threads_share_a_pool, forks, credentials_are_renewed,
+             calls_without_a_report, a_call_that_breaks_after_its_first_statement, threads_share_a_pool, forks, credentials_are_renewed,
              a_role_that_cannot_be_restored, *[a_live_session_does_not_expire] * ("--long" in sys.argv),
              only_committed_temporary_tables_are_missed, a_drained_node_is_left_unless_state_would_be_lost,
              a_listener_with_a_lock_misses_nothing_after_its_error, a_listener_fails_over_to_a_discovered_node]
