@@ -341,10 +341,12 @@ def a_dead_load_frees_its_space():
 
 
 def rows_are_sorted_for_their_key():
-    """The job dies while it writes the sorted rows, and meets them again."""
+    """The job dies while it writes the sorted rows, and meets them again. Until the sort needs a file, the job writes its rows every
+    second. So the fourth row, the first that is out of order, is large enough to need a file at any speed."""
     with Server() as s:
         conn = s.start().connect()
-        query(conn, "CREATE TABLE t AS SELECT md5(g::text)::uuid AS id, g, repeat('x', 1000) FROM generate_series(1, 20000) g")
+        query(conn, "CREATE TABLE t AS SELECT md5(g::text)::uuid AS id, g, repeat('x', CASE g WHEN 4 THEN 9000000 ELSE 1000 END) "
+                    "FROM generate_series(1, 20000) g")
         query(conn, "INSERT INTO t SELECT * FROM t WHERE g = 77")
         expect(sqlstate(conn, "ALTER TABLE t ADD PRIMARY KEY (id)") == "23505", "a row is there twice")
         expect(s.metric("sherd_temp_written_bytes_total") > 0, "nothing was sorted in a file")
