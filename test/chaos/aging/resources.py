@@ -16,13 +16,14 @@ from .journal import FILLING, SLOW_SYNC, STALL, Fault
 
 MB = 1 << 20
 TRANSFER_SECONDS_MAX = 15
+PROBES_A_SAMPLE = 120
 GROWTH_MAX, SLOWDOWN_MAX = 1.15, 1.5
-# What a figure may grow by beyond GROWTH_MAX. The Raft logs fill up and are cut in cycles that are not much shorter than the run.
-# Fences move between the nodes with the leaders.
+# What a figure may grow by beyond GROWTH_MAX. The Raft logs and their mirrors fill up and are cut in cycles that are not much shorter
+# than the run. Fences move between the nodes with the leaders.
 SLACK = {"resident_mb": 24, "heap_mb": 4, "raft_memory_mb": 32, "raft_mb": 48, "rows_mb": 8, "logs_mb": 2, "descriptors": 8, "threads": 2,
-         "sockets": 4, "mappings": 100, "series": 10, "metadata_keys": 20, "fences": 60, "replicas": 3, "backups_mb": 4}
+         "sockets": 4, "mappings": 100, "series": 10, "metadata_keys": 20, "fences": 60, "replicas": 3, "backups_mb": 4, "mirror_mb": 48}
 # Restarts do not reset these, so they can be compared over a longer time, in which slow growth exceeds the allowance.
-STORED = ("rows_mb", "raft_mb", "backups_mb", "metadata_keys")
+STORED = ("rows_mb", "raft_mb", "mirror_mb", "backups_mb", "metadata_keys")
 
 
 def megabytes_in(*folders):
@@ -36,12 +37,10 @@ def megabytes_in(*folders):
 
 
 def has_grown(name, before, after):
-    """Compares two dictionaries of figures. A time counts only by how much more it has grown than the control probe's."""
+    """Compares two dictionaries of figures. A latency or a processor time counts only by how much more it has grown than the probe's."""
     if name in SLACK:
         return after[name] > before[name] * GROWTH_MAX + SLACK[name]
-    if name == "cpu_percent":
-        return after[name] > before[name] * SLOWDOWN_MAX
-    control = name.replace("latency", "control")
+    control = "control_cpu_us" if name == "cpu_percent" else name.replace("latency", "control")
     return control != name and after[name] > before[name] * SLOWDOWN_MAX * max(after[control] / before[control], 1)
 
 
@@ -51,10 +50,10 @@ class Control:
     def __init__(self, directory, journal):
         self.path, self.journal, self.clock = pathlib.Path(directory, "control"), journal, Stopwatch()
         self.echo = subprocess.Popen(["cat"], stdin=subprocess.PIPE, stdout=subprocess.PIPE, bufsize=0)
-        self.timings, self.free, self.last = [], [], time.monotonic()
+        self.timings, self.costs, self.free, self.last = [], [], [], time.monotonic()
 
     def probe(self):
-        begin = time.monotonic()
+        begin, used = time.monotonic(), time.thread_time()
         for _ in range(20):
             self.echo.stdin.write(b".")
             self.echo.stdout.read(1)
@@ -64,6 +63,7 @@ class Control:
             os.fdatasync(f)
         end = time.monotonic()
         self.timings.append((begin, end))
+        self.costs.append(time.thread_time() - used)
         if (stalled := max(end - written, end - self.last - self.clock.between(self.last, end))) > 1:
             self.journal.note(f"the machine has stalled for {stalled:.1f} s")
             self.journal.faults.append(Fault(STALL, self.last, end))
@@ -108,9 +108,10 @@ class Resources:
         except (FileNotFoundError, ProcessLookupError, KeyError):  # It has just been killed.
             return 0
         raft = total(metrics, "sherd_raft_log_memory_bytes") + total(metrics, "sherd_raft_memtable_bytes")
+        stores = [p for p in (*data.iterdir(), *data.glob("mirror/*")) if p.name not in ("raft", "mirror")]
         self.record(f"node {node.number}", {
             **figures, "heap_mb": (total(metrics, "sherd_memory_used_bytes") - raft) / MB, "raft_memory_mb": raft / MB,
-            "raft_mb": megabytes_in(data / "raft"), "rows_mb": megabytes_in(*(p for p in data.iterdir() if p.name != "raft")),
+            "raft_mb": megabytes_in(data / "raft"), "mirror_mb": megabytes_in(data / "mirror/raft"), "rows_mb": megabytes_in(*stores),
             "logs_mb": megabytes_in(f"{node.dir}/log"), "series": len(metrics), "metadata_keys": total(metrics, "sherd_meta_keys"),
             "fences": total(metrics, "sherd_shard_fences"), "replicas": total(metrics, "sherd_shard_replicas")})
         used, self.cpu_seconds[process] = cpu - self.cpu_seconds.get(process, 0), cpu
@@ -132,6 +133,7 @@ class Resources:
         cpu = sum(self.sample_node(node) for node in self.sites.nodes)
         since, self.last = self.last, time.monotonic()
         self.record("all", {"cpu_percent": 100 * cpu / max(self.last - since, 60), "backups_mb": megabytes_in(self.sites.backups),
+                            "control_cpu_us": 1e6 * statistics.median(self.control.costs[-PROBES_A_SAMPLE:] or [0]),
                             "transfers": sum(self.app.acknowledged), "load": os.getloadavg()[0]})
         self.sample_latency(since)
 
