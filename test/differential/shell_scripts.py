@@ -140,6 +140,8 @@ class Generator:
                          f"\\set e {text}\nSELECT :'e' AS e \\gset\n\\echo :e", f"SELECT $$INSERT INTO t VALUES ('{text}')$$ \\gexec"])
         if "\\" in text:  # psql scans a whole line in the encoding that it began with.
             start += "\n"
+        if ":'e'" in use:  # In a failed transaction the bytes would stay invalid. psql refuses them before its echo, and sherd after it.
+            start = "ROLLBACK;\n" + start
         return f"{start}{use}\nCOMMIT; RESET client_encoding;"
 
     def conditional(self):
