@@ -300,7 +300,8 @@ def learner_without_room(stack):
     nodes.start(1)
     await_that(lambda: "no room for a snapshot" in warnings(nodes[1]), "node 1 has no room", PATIENCE)
     await_that(lambda: not nodes[1].metric("sherd_low_on_space"), "the part of the snapshot is removed", PATIENCE)
-    await_that(lambda: "low on space" not in nodes.sherd("status")[1], "the cluster knows it", PATIENCE)
+    await_that(lambda: "has no room for a replica" in (status := nodes.sherd("status")[1]) and "low on space" not in status,
+               "the cluster knows both", PATIENCE)
     query(conn, "VACUUM")
     expect_text("".join(conn.notices), "old row versions are given up")
     nodes.await_redundancy()

@@ -189,7 +189,8 @@ def private_authority():
 
 
 def a_long_chain():
-    """The store holds each request for rows, and for older manifests, until three others have come or 0.1 s have passed."""
+    """The store holds each request for rows, and for older manifests, until three others have come or 0.1 s have passed. Those
+    that have come together are released together, however late their threads wake."""
     with s3_store.Store(busy=10 ** 6, delay_s=0, page=1000) as store, with_rows() as (s, db):
         query(db, "CREATE TABLE h (i int PRIMARY KEY, v int) WITH (sharding = 'hash', shards = 3)")
         query(db, "INSERT INTO h SELECT i, 0 FROM t")
@@ -197,14 +198,16 @@ def a_long_chain():
         for n in range(16):
             query(db, "UPDATE h SET v = v + 1 WHERE i %% 50 = %s", [n])
             query(db, "BACKUP prod")
-        waiting, together, met = threading.Condition(), collections.Counter(), collections.Counter()
+        waiting, together, meetings, met = threading.Condition(), collections.Counter(), collections.Counter(), collections.Counter()
 
         def meet(request):
             folder = request.path[:12]
             with waiting:
+                before = meetings[folder]
                 together[folder] += 1
+                meetings[folder] += together[folder] >= 4
                 waiting.notify_all()
-                met[folder, waiting.wait_for(lambda: together[folder] >= 4, 0.1)] += 1
+                met[folder, waiting.wait_for(lambda: meetings[folder] > before, 0.1)] += 1
             time.sleep(0.02)
             with waiting:
                 together[folder] -= 1
