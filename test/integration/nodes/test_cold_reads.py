@@ -7,6 +7,7 @@ also show that cold reads cause no election, and that they do without warming.
 """
 import concurrent.futures
 import contextlib
+import os
 import sys
 
 import psycopg2
@@ -120,16 +121,17 @@ def scans_leave_looked_up_rows_in_the_cache(on, _):
         on.ask("".join(f"SELECT body FROM filler WHERE id = {id};" * 3 for id in range(1, ROWS // 2, 300)))
         return (on.disk.counts("warm") - before)["reads"]
 
-    on.evict()
-    on.server.stop()  # A start flushes the memtable. A later flush could replace the files whose blocks are cached.
-    on.server.start()
-    on.evict()
-    reads_of_lookups()
-    before = on.disk.counts("scan")
-    on.ask("SET sherd.column_cache = off; SELECT count(body) FROM t WHERE id < 14000")
-    expect((on.disk.counts("scan") - before)["read_bytes"] > 500000, "the scan does not read ahead")
-    on.ask("SELECT length(body) FROM t ORDER BY id DESC")
-    expect(reads_of_lookups() <= 3, "the scans displace the rows")
+    files = None
+    while files != os.listdir(f"{on.server.data}/state"):  # A flush meanwhile would add a file, which the lookups have to open.
+        on.evict()
+        files = os.listdir(f"{on.server.data}/state")
+        reads_of_lookups()
+        before = on.disk.counts("scan")
+        on.ask("SET sherd.column_cache = off; SELECT count(body) FROM t WHERE id < 14000")
+        expect((on.disk.counts("scan") - before)["read_bytes"] > 500000, "the scan does not read ahead")
+        on.ask("SELECT length(body) FROM t ORDER BY id DESC")
+        reads = reads_of_lookups()
+    expect(reads <= 3, f"the scans displace the rows, which then need {reads} reads")
 
 
 def a_cached_row_is_read_while_others_wait(on, _):

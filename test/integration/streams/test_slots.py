@@ -454,9 +454,10 @@ def is_lost_by_size(*_):
 
 
 def outgrows_disk(is_filled):
-    """The consumer is connected, and never confirms. The disk is either ten times the kept changes, or has room for them but is filled."""
-    with Server(values={"storage.reserve_mb": 32, "storage.write_buffer_mb": 1}) as s, contextlib.ExitStack() as stack:
-        disk = Disk(s.data, size_mb=320 if is_filled else 160)
+    """The consumer is connected, and never confirms. The disk is either under ten times the kept changes, or has room for them but is
+    filled. Besides the changes it must hold the rows, the Raft log, its mirror and the output of compactions."""
+    with Server(values={"storage.reserve_mb": 32 if is_filled else 16, "storage.write_buffer_mb": 1}) as s, contextlib.ExitStack() as stack:
+        disk = Disk(s.data, size_mb=320 if is_filled else 190)
         stack.callback(disk.destroy)
         stack.callback(s.stop)
         db = s.start().connect()
