@@ -42,6 +42,7 @@ struct check {
     struct member members[GROUP_REPLICAS_MAX];
     size_t count;
     bool has_same_voters; /* the Raft group and the shard map agree on them */
+    bool is_forgotten;    /* by a replica, for example because it has moved to another loop */
     Sherd__V1__CheckReplicasReply *reply;
 };
 
@@ -182,6 +183,7 @@ static struct status *collect(struct fiber *f, struct check *c)
                 continue;
             }
             struct status *st = ask_for_result(f, c, m, applied_by_ns);
+            c->is_forgotten |= status_is(st, STATUS_NOT_FOUND);
             if (st != NULL) {
                 leave_out(c, m, st);
             }
@@ -192,6 +194,11 @@ static struct status *collect(struct fiber *f, struct check *c)
 }
 
 /* ---- judging ---- */
+
+static struct status *has_changed(const struct check *c)
+{
+    return status_new(CONFLICT, "%s has changed during its check", c->name);
+}
 
 /* Returns CHECKSUM_PARTS if there is none. */
 static size_t first_different_part(const struct member *a, const struct member *b)
@@ -298,8 +305,7 @@ static struct status *commit_records(struct fiber *f, struct check *c,
         TRY(meta_txn(f, c->meta, &txn, &is_done, &revision));
     }
     if (!is_done) {
-        return status_new(CONFLICT, "shard %" PRIu64 " has changed during its check",
-                          c->request.shard_id);
+        return has_changed(c);
     }
     return meta_wait_revision(f, c->meta, revision);
 }
@@ -434,6 +440,9 @@ struct status *replica_check_run(struct fiber *f, struct meta_client *meta, uint
     TRY(mark(f, &c));
     TRY(collect(f, &c));
     TRY(judge(f, &c));
+    if (c.reply->verdict == VERDICT(INCOMPLETE) && c.is_forgotten) {
+        return has_changed(&c);
+    }
     if (c.reply->verdict == VERDICT(EQUAL) && !c.is_metadata) {
         confirm(f, &c);
     }

@@ -48,7 +48,7 @@ enum checksum_part {
 /*
  * Runs one check, and returns when every replica has read its rows or has failed to answer. With
  * is_paced the replicas read slowly. The reply is in the arena. CONFLICT means that the shard has
- * changed during the check, which should then be repeated.
+ * changed during the check, or that a replica has forgotten the check, which should then be repeated.
  */
 struct status *replica_check_run(struct fiber *f, struct meta_client *meta, uint64_t shard_id,
                                  bool is_paced, struct arena *a,

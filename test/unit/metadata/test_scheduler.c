@@ -4,7 +4,9 @@
 #include "base/check.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "base/scoped.h"
 #include "keys.h"
+#include "metadata/replica_check.h"
 #include "sherd/v1/shard.pb-c.h"
 #include "simulated/mem_disk.h"
 
@@ -854,6 +856,69 @@ static void an_entry_just_after_a_pass_leads_to_another(void **state)
     end();
 }
 
+static struct status *answer_checksum(struct fiber *f, struct rpc_context *ctx, const void *request,
+                                      void **out_reply, void *failure)
+{
+    (void)f;
+    const Sherd__V1__ChecksumRequest *q = request;
+    Sherd__V1__ChecksumReply *reply = ARENA_NEW(ctx->arena, Sherd__V1__ChecksumReply);
+    sherd__v1__checksum_reply__init(reply);
+    *out_reply = reply;
+    if (q->step != SHERD__V1__CHECKSUM_STEP__CHECKSUM_STEP_COLLECT) {
+        return NULL;
+    }
+    if (failure != NULL) {
+        return status_copy(failure);
+    }
+    reply->index = 1;
+    reply->parts = ARENA_ARRAY(ctx->arena, Sherd__V1__ChecksumPart *, CHECKSUM_PARTS);
+    for (; reply->n_parts < CHECKSUM_PARTS; reply->n_parts++) {
+        reply->parts[reply->n_parts] = ARENA_NEW(ctx->arena, Sherd__V1__ChecksumPart);
+        sherd__v1__checksum_part__init(reply->parts[reply->n_parts]);
+    }
+    return NULL;
+}
+
+/* Node 3 answers the request for its checksums with the failure, which this takes. */
+static struct status *check_with(struct fiber *f, struct status *failure, struct arena *a,
+                                 Sherd__V1__CheckReplicasReply **out)
+{
+    for (uint64_t id = 1; id <= 3; id++) {
+        rpc_register(w.nodes[id].rpc, RPC_SHARD_CHECKSUM, answer_checksum, id == 3 ? failure : NULL,
+                     false);
+    }
+    struct status *st = replica_check_run(f, w.nodes[1].client, fakes[0].shard_id, false, a, out);
+    for (uint64_t id = 1; id <= 3; id++) {
+        rpc_register(w.nodes[id].rpc, RPC_SHARD_CHECKSUM, NULL, NULL, false);
+    }
+    status_free(failure);
+    return st;
+}
+
+static void compare_replicas(struct fiber *f, struct world_node *n)
+{
+    (void)n;
+    SCOPED_ARENA(a);
+    Sherd__V1__CheckReplicasReply *reply = NULL;
+    OK(check_with(f, status_new(UNAVAILABLE, "it is down"), a, &reply));
+    assert_int_equal(reply->verdict, SHERD__V1__REPLICA_VERDICT__REPLICA_VERDICT_INCOMPLETE);
+    struct status *st = check_with(f, status_new(NOT_FOUND, "it has forgotten"), a, &reply);
+    assert_true(status_is(st, STATUS_CONFLICT));
+    status_free(st);
+    OK(check_with(f, NULL, a, &reply));
+    assert_int_equal(reply->verdict, SHERD__V1__REPLICA_VERDICT__REPLICA_VERDICT_EQUAL);
+}
+
+static void a_check_that_a_replica_forgets_is_to_be_repeated(void **state)
+{
+    (void)state;
+    begin(1, 3, 3);
+    world_advance(&w, 2 * SECOND);
+    world_spawn(&w, 1, compare_replicas);
+    world_run(&w, 60 * SECOND);
+    end();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -876,6 +941,7 @@ int main(void)
         cmocka_unit_test(one_node_grows_to_three),
         cmocka_unit_test(leaders_are_spread),
         cmocka_unit_test(a_stranded_replica_is_made_again),
+        cmocka_unit_test(a_check_that_a_replica_forgets_is_to_be_repeated),
         cmocka_unit_test(a_node_low_on_space_leads_nothing),
         cmocka_unit_test(a_lossy_node_leads_nothing),
         cmocka_unit_test(former_incarnations_are_fenced_in_every_shard),
