@@ -12,6 +12,7 @@ import sys
 
 import psycopg2
 
+import verdict
 from cluster import query
 from server import Server, await_that, expect, run_cases
 from servers import Servers
@@ -161,7 +162,10 @@ def elections_during_cold_reads(environment):
         for node in nodes:
             node.disk.set(read_us=20000)  # With a limit on IOPS, syncs would stall behind the reads, and that moves leaders too.
         before = sum(node.server.metric("sherd_raft_elections_won_total") for node in nodes)
-        with contextlib.suppress(*[psycopg2.Error] * bool(environment)):
+        with contextlib.ExitStack() as control:
+            if environment:
+                control.enter_context(verdict.fault())
+                control.enter_context(contextlib.suppress(psycopg2.Error))
             nodes[0].ask("SET statement_timeout = '20s'; " + STATEMENTS["rows through an index"])
         return sum(node.server.metric("sherd_raft_elections_won_total") for node in nodes) - before
 

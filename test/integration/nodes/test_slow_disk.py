@@ -152,8 +152,8 @@ def it_sees_what_postgresql_reads():
 def cached_reads_cost_little():
     """The server's CPU time for point reads that miss its own cache, with and without the library.
 
-    Nothing else may be in the interval. A start without a checkpoint applies the load again and compacts it, and after one page
-    that the model has not seen, the server spends 10 s on preparing for cold reads."""
+    Nothing else may be in the interval. A start without a checkpoint applies the load again and compacts it. The start itself
+    misses a few pages. If the server then prepares for cold reads, that counts against the library."""
     def pgbench(s, *options):
         subprocess.run(["pgbench", *options, "-h", "127.0.0.1", "-p", str(s.ports["sql"]), "-U", "sherd", "sherd"], check=True,
                        capture_output=True)
@@ -161,10 +161,9 @@ def cached_reads_cost_little():
     def cpu_seconds(s, environment):
         run(disk, "import pathlib; say(sum(len(p.read_bytes()) for p in pathlib.Path().rglob('*') if p.is_file()))")
         s.environment = {**os.environ, **environment}
-        counts = disk.counts()
         clock = ctypes.c_int()
         expect(ctypes.CDLL(None).clock_getcpuclockid(s.start().process.pid, ctypes.byref(clock)) == 0, "the server has no CPU clock")
-        before, written = time.clock_gettime(clock.value), written_by(s.process.pid)
+        before, written, counts = time.clock_gettime(clock.value), written_by(s.process.pid), disk.counts()
         pgbench(s, "-n", "-S", "-M", "prepared", "-c", "4", "-t", "10000")
         seconds, written = time.clock_gettime(clock.value) - before, written_by(s.process.pid) - written
         s.stop()
