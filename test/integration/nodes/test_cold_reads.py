@@ -122,8 +122,8 @@ def scans_leave_looked_up_rows_in_the_cache(on, _):
         on.ask("".join(f"SELECT body FROM filler WHERE id = {id};" * 3 for id in range(1, ROWS // 2, 300)))
         return (on.disk.counts("warm") - before)["reads"]
 
-    files = None
-    while files != os.listdir(f"{on.server.data}/state"):  # A flush meanwhile would add a file, which the lookups have to open.
+    def reads_after_scans():
+        """A list of one number. It is empty if a flush has meanwhile added a file, which the lookups then had to open."""
         on.evict()
         files = os.listdir(f"{on.server.data}/state")
         reads_of_lookups()
@@ -132,6 +132,9 @@ def scans_leave_looked_up_rows_in_the_cache(on, _):
         expect((on.disk.counts("scan") - before)["read_bytes"] > 500000, "the scan does not read ahead")
         on.ask("SELECT length(body) FROM t ORDER BY id DESC")
         reads = reads_of_lookups()
+        return [reads] if files == os.listdir(f"{on.server.data}/state") else []
+
+    reads, = await_that(reads_after_scans, "the scans run without a flush", 120)
     expect(reads <= 3, f"the scans displace the rows, which then need {reads} reads")
 
 
