@@ -35,6 +35,9 @@ static bool word_is(const uint8_t *p, size_t len, const char *word)
 /* Is the literal followed by something that makes it part of a larger thing? */
 static bool is_plain_end(const uint8_t *p, const uint8_t *end)
 {
+    if (p < end && is_word(*p)) {
+        return false; /* 'x'RETURNING would become one token, $1RETURNING. */
+    }
     while (p < end && isspace(*p)) {
         p++;
     }
