@@ -10,10 +10,14 @@
 
 #include <string.h>
 
-/* Without a catalog, the role of an aclitem is shown as a number, which names no role. */
+/*
+ * Without a catalog, the role of an aclitem is shown as a number, which names no role. A regproc or
+ * regoper is shown without its argument types, so an overloaded one is ambiguous, as in PostgreSQL.
+ */
 static bool is_excused(const struct status *st)
 {
-    return status_is(st, STATUS_LIMIT) || strncmp(st->message, "role ", 5) == 0;
+    return status_is(st, STATUS_LIMIT) || strncmp(st->message, "role ", 5) == 0 ||
+           strcmp(st->sqlstate, "42725") == 0;
 }
 
 /* The binary form of these types is their text, which has 15 digits. */
