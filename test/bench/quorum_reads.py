@@ -3,6 +3,7 @@
 
 One client runs each statement at the node that leads the table's shard, and at another. It prints the median latency.
 Within a round, the statements and the clusters take turns of a quarter of a second.
+All processes run on one core. In a virtual machine, waking another core can take longer than the round trip that is measured.
 """
 import argparse
 import collections
@@ -46,6 +47,7 @@ def main():
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--seconds", type=float, default=10, help="of each round")
     a = parser.parse_args()
+    os.sched_setaffinity(0, {max(os.sched_getaffinity(0))})
     table = Table("statement on one row", "without the key, µs", "with it", "ratio")
     with contextlib.ExitStack() as stack:
         clusters = {value: start(stack, value) for value in ("false", "true")}
