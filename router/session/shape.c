@@ -45,6 +45,15 @@ static bool is_plain_end(const uint8_t *p, const uint8_t *end)
            *p == '>' || *p == '=' || isalpha(*p);
 }
 
+static int64_t integer_of(const uint8_t *digit, const uint8_t *end)
+{
+    int64_t v = 0;
+    for (; digit < end; digit++) {
+        v = v * 10 + (*digit - '0');
+    }
+    return v;
+}
+
 static bool lift(struct shape *s, type_oid type, struct slice text)
 {
     if (s->count == 64) {
@@ -119,12 +128,10 @@ bool shape_of(struct slice sql, struct shape *out)
             while (q < end && (is_word(*q) || *q == '.')) {
                 q++;
             }
-            if (is_operand && is_integer && q - p <= 18 && is_plain_end(q, end)) {
-                int64_t v = 0;
-                for (const uint8_t *d = p; d < q; d++) {
-                    v = v * 10 + (*d - '0');
-                }
-                if (!lift(out, v <= INT32_MAX ? TYPE_INT4 : TYPE_INT8,
+            /* The type of 2147483648 depends on its sign, which stays in the text. */
+            if (is_operand && is_integer && q - p <= 18 && is_plain_end(q, end) &&
+                integer_of(p, q) != -(int64_t)INT32_MIN) {
+                if (!lift(out, integer_of(p, q) <= INT32_MAX ? TYPE_INT4 : TYPE_INT8,
                           slice_make(p, (size_t)(q - p)))) {
                     return false;
                 }

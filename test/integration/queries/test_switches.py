@@ -238,6 +238,14 @@ def same_outcomes(port):
         expect(b"C24000" in answer.get(b"E", b""), str(answer))
 
 
+def smallest_integer(port):
+    """With its sign it is an int4, so the subtraction overflows. Its digits alone, as a parameter of a shape, would be an int8."""
+    for options in "", "-c sherd.plan_cache=off":
+        with session(port, options=options) as wire:
+            answer = dict(wire.query("SELECT id FROM t WHERE k > -2147483648 - 1"))
+            expect(b"C22003" in answer.get(b"E", b""), f"{options}: {answer}")
+
+
 def whole_cluster(port):
     switches.apply(port, "pushdown+use_indexes")
     with session(port) as wire:
@@ -254,6 +262,6 @@ if __name__ == "__main__":
             first.rows(SCHEMA)
             first.rows("ANALYZE t")
         cases = (list_and_settings, list_in_transactions, prepared_literals, keys_of_a_join, misspelt_names, list_needs_the_same_rights,
-                 beside_schema_change, same_outcomes, whole_cluster)
+                 beside_schema_change, same_outcomes, smallest_integer, whole_cluster)
         sys.exit(run_cases([*((name, lambda name=name: check_both_ways(c.port, name)) for name in switches.SWITCHES),
                             *((case.__name__, lambda case=case: case(c.port)) for case in cases)]))
