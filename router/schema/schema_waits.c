@@ -2,6 +2,7 @@
 #include "schema_waits.h"
 
 #include "hooks.h"
+#include "txn/guard.h"
 #include "txn/summary.h"
 
 #include "base/loop/time_use.h"
@@ -14,10 +15,13 @@
 #define OLD_MS 50         /* a wait older than this is looked at: as in the shards */
 #define LOOK_MAX_MS 1000
 #define ASK_MS 500
+/* A statement that has waited so long gives up its guards. A schema change writes in further
+ * transactions, so the search for deadlocks does not see that it waits for them. */
+#define GUARDED_WAIT_MS 1000
 
 static void ask_fiber(struct fiber *f, void *arg);
 
-void schema_wait_begin(struct schema_wait *w, struct router *r, const struct txn *t,
+void schema_wait_begin(struct schema_wait *w, struct router *r, struct txn *t,
                        uint64_t lock_timeout_ms)
 {
     uint64_t now = loop_clock_ns(r->loop);
@@ -81,7 +85,8 @@ struct status *schema_wait_pause(struct fiber *f, struct schema_wait *w, uint64_
                 : "A schema change has locked the table; see pg_catalog.sherd_jobs and "
                   "sherd_lock_waits.");
     }
-    return NULL;
+    bool is_long = loop_clock_ns(l) - w->since_ns >= ms_to_ns(GUARDED_WAIT_MS);
+    return is_long && w->njobs > 0 && w->txn != NULL ? txn_end_guards(f, w->txn) : NULL;
 }
 
 static bool is_ending(struct fiber *f, struct router *r, uint64_t job_id)

@@ -25,8 +25,8 @@ struct schema_holder {
 struct schema_wait {
     struct list link; /* router.schema_waits */
     struct router *router;
-    const struct txn *txn; /* NULL: it holds nothing, so nobody waits for it */
-    uint32_t session;      /* 0: that of txn */
+    struct txn *txn;  /* NULL: it holds nothing, so nobody waits for it */
+    uint32_t session; /* 0: that of txn */
     uint64_t number, since_ns, give_up_ns;
     uint64_t
         jobs[SCHEMA_WAIT_JOBS_MAX]; /* set by the waiter; what is beyond comes when others end */
@@ -49,7 +49,7 @@ struct schema_wait {
 };
 
 /* Every begun wait is ended by schema_wait_end(). lock_timeout_ms 0: a minute. */
-void schema_wait_begin(struct schema_wait *w, struct router *r, const struct txn *t,
+void schema_wait_begin(struct schema_wait *w, struct router *r, struct txn *t,
                        uint64_t lock_timeout_ms);
 void schema_wait_end(struct schema_wait *w);
 /* Lets so much time pass. 40P01: the wait is the victim of a deadlock; 55P03: it has lasted too

@@ -20,8 +20,8 @@ const Sherd__V1__SequenceDesc *sequence_next_altered(struct schema_txn *s,
                                                      const struct catalog *committed);
 
 struct sequence_user {
-    const struct txn *txn; /* or NULL */
-    uint64_t own_job;      /* of its schema changes; or 0 */
+    struct txn *txn;  /* or NULL */
+    uint64_t own_job; /* of its schema changes; or 0 */
     uint32_t session;
     uint64_t lock_timeout_ms;
 };

@@ -60,7 +60,7 @@ struct status *table_users_guard_commit(struct fiber *f, struct txn *t,
 
 /* Whose end is waited for. */
 struct table_users {
-    const struct txn *but; /* the change's own transaction, or NULL */
+    struct txn *but; /* the change's own transaction, or NULL */
     const uint32_t *tables;
     const uint32_t *modes; /* for each table, the modes that count, as bits; NULL: all */
     int ntables;

@@ -12,12 +12,8 @@
 #include "schema/table_users.h"
 #include "session/forward/guest.h"
 #include "session/forward/local_settings.h"
-#include "session/retry/progress.h"
 
 #define LOOK_AGAIN_MS 100 /* The end of a lock wakes the statement earlier. */
-/* A statement that has waited so long gives up its guards. A schema change writes in further
- * transactions, so the search for deadlocks does not see that it waits for them. */
-#define GUARDED_WAIT_MS 1000
 
 /* One look, which does not park. It sets out->njobs if there are locks to wait for. */
 static struct status *look(struct session *s, const struct plan *p, const struct schema_wait *w,
@@ -90,15 +86,9 @@ struct status *session_statement_begin(struct fiber *f, struct session *s, const
     const struct plan_dep *deps;
     int ndeps = plan_deps(p, &deps);
     table_users_queue(&w, deps, ndeps);
-    bool may_guard = true;
     while (st == NULL && blockers.njobs > 0) {
         schema_wait_behind(&w, &blockers);
         st = schema_wait_pause(f, &w, LOOK_AGAIN_MS);
-        if (st == NULL && may_guard &&
-            loop_clock_ns(s->router->loop) - w.since_ns >= ms_to_ns(GUARDED_WAIT_MS)) {
-            may_guard = false;
-            st = progress_end_guards(s);
-        }
         if (st == NULL) {
             st = look(s, p, &w, &blockers);
         }

@@ -112,12 +112,6 @@ static struct status *send_guard(struct fiber *f, struct txn *t, Sherd__V1__Rese
     return txn_learn_handle(t, txn_part(t, q->shard_id), reply->handle);
 }
 
-static bool may_guard(const struct txn *t)
-{
-    return !t->options.read_only && t->options.as_of == 0 &&
-           version_has(meta_version(t->router->meta), FEATURE_CLAIMS);
-}
-
 static struct status *send_guards(struct fiber *f, struct txn *t, const struct txn_guards *g)
 {
     SCOPED_ARENA(a);
@@ -139,8 +133,12 @@ static struct status *send_guards(struct fiber *f, struct txn *t, const struct t
 
 struct status *txn_guard(struct fiber *f, struct txn *t, const struct txn_guards *g)
 {
-    if (!may_guard(t)) {
+    if (t->options.read_only || t->options.as_of != 0 ||
+        !version_has(meta_version(t->router->meta), FEATURE_CLAIMS)) {
         return NULL;
+    }
+    for (int i = 0; i < g->count; i++) {
+        txn_guards_add_table(&t->guards, g->tables[i]);
     }
     t->options.reserves = false;
     txn_cannot_rerun(t); /* A split would end the guards. */
@@ -150,8 +148,9 @@ struct status *txn_guard(struct fiber *f, struct txn *t, const struct txn_guards
     return send_guards(f, t, g);
 }
 
-struct status *txn_end_guards(struct fiber *f, struct txn *t, const struct txn_guards *g)
+struct status *txn_end_guards(struct fiber *f, struct txn *t)
 {
-    struct txn_guards expired = {.tables = g->tables, .count = g->count};
-    return may_guard(t) ? send_guards(f, t, &expired) : NULL;
+    struct txn_guards expired = t->guards;
+    t->guards.count = 0;
+    return expired.count > 0 && t->state == TXN_ACTIVE ? send_guards(f, t, &expired) : NULL;
 }

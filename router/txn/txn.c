@@ -97,6 +97,7 @@ void txn_unref(struct txn *t)
     shard_index_deinit(&t->part_index);
     mem_free(t->written);
     mem_free(t->uses);
+    mem_free(t->guards.tables);
     mem_free(t->old_indexes);
     txn_kept_deinit(t);
     leased_forget(t, 0);

@@ -2,6 +2,7 @@
 #ifndef ROUTER_TXN_INTERNAL_H
 #define ROUTER_TXN_INTERNAL_H
 
+#include "guard.h"
 #include "patience.h"
 #include "router_internal.h"
 #include "shard_index.h"
@@ -131,6 +132,7 @@ struct txn {
     struct txn_old_index *old_indexes;
     int old_index_count;
     struct reserving *reserving; /* accesses.h; NULL if the transaction does not reserve */
+    struct txn_guards guards;    /* only the tables, without the time limits */
     struct patience patience;
     int claim_advances;          /* claim.c: how often a claim has tried to advance the snapshot */
     uint64_t claim_advance_ns;   /* and when the next one may try */

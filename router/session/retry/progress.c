@@ -80,15 +80,6 @@ struct status *progress_txn_begins(struct session *s)
     return txn_guard(fiber_current(), s->txn, &a->progress->guards);
 }
 
-struct status *progress_end_guards(struct session *s)
-{
-    const struct attempt *a = s->attempt != NULL ? again_outermost(s) : NULL;
-    if (a == NULL || !progress_guards(a) || !a->progress->has_rival) {
-        return NULL;
-    }
-    return txn_end_guards(fiber_current(), s->txn, &a->progress->guards);
-}
-
 void progress_txn_ends(struct session *s)
 {
     const struct attempt *a = s->attempt != NULL ? again_outermost(s) : NULL;

@@ -28,8 +28,6 @@ void progress_conflict(struct attempt *a);
 bool progress_guards(const struct attempt *a);
 /* The session has just begun a transaction. This parks the current fiber if the try guards. */
 struct status *progress_txn_begins(struct session *s) STATUS_MUST_CHECK;
-/* The running try gives up its guards, if it has any. This parks the current fiber then. */
-struct status *progress_end_guards(struct session *s) STATUS_MUST_CHECK;
 /* The session is about to commit or drop its transaction. */
 void progress_txn_ends(struct session *s);
 void progress_free(struct attempt *a);

@@ -129,11 +129,16 @@ def idle_holder(c):
 
 def guard_beside_a_rewrite(c):
     """A guarded try waits for a rewrite, whose own transactions wait for the guard. That would last for at least 10 s."""
+    for first in "", "LOCK TABLE rewritten IN ROW EXCLUSIVE MODE;":
+        rewrite_during_fourth_try(c, first)
+
+
+def rewrite_during_fourth_try(c, first):
     conn = c.connect(1)
     query(conn, """CREATE TABLE rewritten AS SELECT i AS id, 0 AS n FROM generate_series(1, 300) i; CREATE SEQUENCE tries;
                    SELECT pg_advisory_lock(i) FROM generate_series(1, 4) i""")
-    statement = POOL.submit(query, c.connect(2), """DO $$DECLARE total bigint := (SELECT sum(n) FROM rewritten);
-        BEGIN PERFORM pg_advisory_xact_lock(nextval('tries')); INSERT INTO report VALUES (total); END$$""")
+    statement = POOL.submit(query, c.connect(2), f"""DO $$DECLARE total bigint; BEGIN {first} total := (SELECT sum(n) FROM rewritten);
+        PERFORM pg_advisory_xact_lock(nextval('tries')); INSERT INTO report VALUES (total); END$$""")
     for number in range(1, 5):
         await_that(lambda: query(conn, f"SELECT 1 FROM pg_locks WHERE NOT granted AND objid = {number}"), f"try {number} has read", 60)
         query(conn, "UPDATE rewritten SET n = n + 1 WHERE id = 1")
@@ -145,6 +150,7 @@ def guard_beside_a_rewrite(c):
     rewrite.result(timeout=9)
     statement.result()
     assert reported(conn) == 304
+    query(conn, "DROP TABLE rewritten; DROP SEQUENCE tries")
 
 
 def migrations(c):

@@ -400,7 +400,7 @@ uint64_t catalog_newest_index(const struct catalog *c)
     return 0;
 }
 
-void schema_wait_begin(struct schema_wait *w, struct router *r, const struct txn *t,
+void schema_wait_begin(struct schema_wait *w, struct router *r, struct txn *t,
                        uint64_t lock_timeout_ms)
 {
     (void)r;
