@@ -175,6 +175,9 @@ static void take_state(sherd_connection *c, const Sherd__V1__ExecuteReply *m)
 {
     c->locks = m->session_locks != LOCKS_UNKNOWN ? m->session_locks : c->locks;
     take_transaction(c, m->transaction);
+    if (m->restore[0] != '\0') {
+        state_restore_first(c, m->restore);
+    }
     c->session.has_changes |= m->changes_state;
     if (m->report != NULL) {
         c->session.has_changes &= m->report->transaction[0] != SHERD_IDLE;

@@ -174,6 +174,8 @@ bool stream_read_all(struct grpc_sync_stream *s, const ProtobufCMessageDescripto
 /* state.c */
 void state_take(sherd_connection *c, const Sherd__V1__SessionState *state);
 void state_clear(sherd_connection *c);
+/* Adds a statement to those that restore the state, until the server reports the state again. */
+void state_restore_first(sherd_connection *c, const char *sql);
 /* For a server that reports no state: takes a statement of the text `sql` that has ended with `tag`. */
 void state_guess(sherd_connection *c, const char *sql, const char *tag);
 bool state_is_restorable(const sherd_connection *c);

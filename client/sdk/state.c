@@ -35,6 +35,19 @@ void state_clear(sherd_connection *c)
     state_take(c, &empty);
 }
 
+void state_restore_first(sherd_connection *c, const char *sql)
+{
+    SCOPED_ARENA(a);
+    Sherd__V1__SessionState state = *c->state;
+    state.version = 0;
+    state.restore = ARENA_ARRAY(a, char *, ++state.n_restore);
+    state.restore[0] = (char *)sql;
+    for (size_t i = 1; i < state.n_restore; i++) {
+        state.restore[i] = c->state->restore[i - 1];
+    }
+    state_take(c, &state);
+}
+
 static void keep_for_restoring(sherd_connection *c, const char *sql)
 {
     SCOPED_ARENA(a);

@@ -251,6 +251,10 @@ static struct status *sink_complete(struct fiber *f, struct sink *s, const char 
     m.transaction = status;
     m.changes_state = client_commit_changes_state(g->session);
     m.keeps_state = g->wants_report && has_kept_state(g);
+    if (g->wants_report && !g->has_currval && client_has_currval(g->session)) {
+        g->has_currval = true;
+        m.restore = (char *)LOST_CURRVAL_STATEMENT;
+    }
     g->row_count = 0;
     return send(f, g, &m);
 }
@@ -387,6 +391,7 @@ void grpc_sink_init(struct grpc_sink *g, struct grpc_relay *relay, struct sessio
         .binary = q->binary_results,
         .is_bundling = q->bundle,
         .wants_report = q->report,
+        .has_currval = client_has_currval(s),
         .is_alone = q->n_batch == 0 && rest[strspn(rest, "; \t\r\n")] == '\0',
         .has_locks = advisory_is_held(s, false),
         .committed_digest = q->report ? client_committed_digest(s) : 0,

@@ -34,6 +34,7 @@ struct grpc_sink {
     bool binary;
     bool is_bundling;
     bool wants_report;
+    bool has_currval;          /* as far as the client knows */
     bool is_alone;             /* The request has only one statement. */
     bool is_discarding;        /* The client wants no more rows. */
     bool is_abandoned;         /* So the sink has cancelled the query. */

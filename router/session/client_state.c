@@ -43,7 +43,7 @@ struct status *client_take_lost_currval(struct session *s)
                        "Use the value that nextval() or RETURNING has given.");
 }
 
-static bool has_currval(const struct session *s)
+bool client_has_currval(const struct session *s)
 {
     const struct session_sequence *q = s->sequences;
     while (q != NULL && !q->is_defined) {
@@ -149,8 +149,9 @@ static void list_restoring(struct session *s, struct arena *a, Sherd__V1__Sessio
 {
     out->restore =
         ARENA_ARRAY(a, char *, 2 * HASH_COUNT(s->settings) + HASH_COUNT(s->notify.channels) + 2);
-    if (has_currval(s)) { /* Release 0.11 keeps it as a custom setting, so the digests differ. */
-        out->restore[out->n_restore++] = arena_strdup(a, "SET " LOST_CURRVAL_SETTING " = on");
+    if (client_has_currval(
+            s)) { /* Release 0.11 keeps it as a custom setting, so the digests differ. */
+        out->restore[out->n_restore++] = arena_strdup(a, LOST_CURRVAL_STATEMENT);
     }
     for (const struct session_setting *v = s->settings; v != NULL; v = v->hh.next) {
         if (v->start != NULL && strcmp(v->name, "role") == 0 && is_login_super(s)) {
@@ -286,7 +287,7 @@ static const char *reset_statement(const struct session *s, const Sherd__V1__Ses
     for (const struct session_setting *v = s->settings; v != NULL; v = v->hh.next) {
         is_changed |= !text_is_same(committed_value(s, v), v->start);
     }
-    return is_changed ? "DISCARD ALL" : has_currval(s) ? "DISCARD SEQUENCES" : "";
+    return is_changed ? "DISCARD ALL" : client_has_currval(s) ? "DISCARD SEQUENCES" : "";
 }
 
 static uint64_t mix(uint64_t digest, const char *text)
@@ -297,7 +298,7 @@ static uint64_t mix(uint64_t digest, const char *text)
 static uint64_t digest_of_state(struct session *s, const Sherd__V1__SessionState *state)
 {
     SCOPED_ARENA(names);
-    uint64_t digest = mix(has_currval(s), state->reset);
+    uint64_t digest = mix(client_has_currval(s), state->reset);
     for (size_t i = 0; i < state->n_unrestorable; i++) {
         digest = mix(digest, state->unrestorable[i]);
     }

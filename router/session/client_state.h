@@ -30,6 +30,8 @@ struct status *client_error_since(const struct session *s, uint64_t commits,
 
 /* Setting this name says that the session replaces one in which currval() was defined. */
 #define LOST_CURRVAL_SETTING "sherd.lost_currval"
+#define LOST_CURRVAL_STATEMENT "SET " LOST_CURRVAL_SETTING " = on"
+bool client_has_currval(const struct session *s);
 void client_note_lost_currval(struct session *s);
 /* The `routine` of the error below. No exception handler catches such an error. */
 #define LOST_STATE_ROUTINE "lost_session_state"

@@ -531,10 +531,11 @@ def calls_without_a_report(_):
 
 
 def a_call_that_breaks_after_its_first_statement(_):
-    cases = {"UPDATE t SET i = i + 1": None, "SET app.x = 1": None, "SELECT setseed(0)": "57P01", "PREPARE p AS SELECT": "57P01"}
+    cases = {"UPDATE t SET i = i + 1": None, "SET app.x = 1": None, "SELECT setseed(0)": "57P01", "PREPARE p AS SELECT": "57P01",
+             "SELECT nextval('q')": None}
     with Server() as s, ExitStack() as stack:
         at = f"127.0.0.1:{s.start().ports['grpc']}"
-        s.connect().cursor().execute("CREATE TABLE t AS SELECT 1 AS i")
+        s.connect().cursor().execute("CREATE TABLE t AS SELECT 1 AS i; CREATE SEQUENCE q")
         clients = {sql: stack.enter_context(Sherd(endpoints=at)) for sql in cases}
         with ExitStack() as results:
             readers = []
@@ -551,6 +552,7 @@ def a_call_that_breaks_after_its_first_statement(_):
         for sql, db in clients.items():
             must(sdk.rollback(db.c))
             assert (db.run("SELECT 1").error or [None])[0] == cases[sql], (sql, db.told)
+            assert db.run("SELECT lastval()").error[0] == ("57P01" if "nextval" in sql else "55000"), (sql, db.told)
 
 
 def a_stopping_node_asks_for_a_retry(_):
