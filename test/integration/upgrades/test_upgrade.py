@@ -357,6 +357,31 @@ def index_that_calls_geos(old):
         expect(query(c.connect(1), "SELECT * FROM sherd_check('places')") == [], "the index is right")
 
 
+def exclusion_that_ignores_its_collation(old):
+    """Release 0.11.0 keeps the bytes of such a key. A write warns of that, until REINDEX has made the constraint right."""
+    os.environ["SHERDD"] = old
+    with Cluster(1) as c:
+        query(c.connect(1), """CREATE EXTENSION btree_gist;
+            CREATE COLLATION ci (provider = icu, locale = 'und-u-ks-level2', deterministic = false); CREATE DOMAIN folded text COLLATE ci;
+            CREATE TABLE of_column (a text COLLATE ci, r int4range, EXCLUDE USING gist (a WITH =, r WITH &&));
+            CREATE TABLE of_domain (a folded, r int4range, EXCLUDE USING gist (a WITH =, r WITH &&));
+            CREATE TABLE of_key (a text, r int4range, EXCLUDE USING gist ((a COLLATE ci) WITH =, r WITH &&));
+            CREATE TABLE plain (a text, r int4range, EXCLUDE USING gist (a WITH =, r WITH &&))""")
+        restart(c, 1, SHERDD)
+        expect(upgrade(c, 1, "finish")[0] == 0, "the upgrade is finished")
+
+        def warnings(sql):
+            with contextlib.closing(c.connect_retry(1)) as conn:
+                query(conn, sql)
+                return [notice for notice in conn.notices if "earlier release" in notice]
+        expect(warnings("INSERT INTO plain VALUES ('a', '[1,5)')") == [], "a deterministic collation causes no warning")
+        for table in "of_column", "of_domain", "of_key":
+            expect("REINDEX it" in str(warnings(f"INSERT INTO {table} VALUES ('a', '[1,5)')")), f"a write to {table} warns")
+            query(c.connect(1), f"REINDEX TABLE {table}")
+            expect(warnings(f"INSERT INTO {table} VALUES ('A', '[2,3)') ON CONFLICT DO NOTHING") == [], f"{table} no longer warns")
+            expect(query(c.connect(1), f"SELECT count(*) FROM {table}") == [(1,)], f"{table} has kept the conflicting row out")
+
+
 if __name__ == "__main__":
     OLD = sys.argv[1] if len(sys.argv) > 1 else "23d42a3"
     try:
@@ -372,4 +397,6 @@ if __name__ == "__main__":
         CASES.append(("loads under a new scheduler", lambda: loads_between_releases(server_of(OLD), True)))
     if RELEASES[OLD][0] >= 10:
         CASES.append(("an index that calls GEOS", lambda: index_that_calls_geos(OLD_SERVER)))
+    if OLD == "37401b06":
+        CASES.append(("an old exclusion constraint", lambda: exclusion_that_ignores_its_collation(OLD_SERVER)))
     sys.exit(run_cases([case for case in CASES if len(sys.argv) < 3 or case[0] in sys.argv[2:]]))
