@@ -496,7 +496,9 @@ static struct status *refusal(struct change c, const char *obstacle)
         st = status_sql(INVALID, "55000", "it is not safe to %s node %" PRIu64 ": %s",
                         is_drain ? "drain" : "remove", c.of_node->node_id, obstacle);
     }
-    return status_hint(st, "See \"sherd status\" and repair that first, or go ahead with --force.");
+    return status_hint(st,
+                       "See \"sherd status\" and repair that first, or go ahead with --force.%s",
+                       c.of_node == NULL ? " For a node that cannot start, use --without ID." : "");
 }
 
 static struct status *await_clearance(struct fiber *f, struct node *n, struct change c)

@@ -240,6 +240,10 @@ static int compare_rows(const char *host, uint16_t port, uint64_t only_shard)
         " (%s in each copy)\n",
         totals.equal, totals.different, totals.unchecked,
         cluster_bytes_text(totals.bytes, size, sizeof(size)));
+    if (totals.unchecked > 0) {
+        printf("  If a node was down, or shards were being split, merged or moved, run the check"
+               " again afterwards.\n");
+    }
     if (totals.different > 0 || metadata_code == EXIT_FAILED) {
         return EXIT_FAILED;
     }

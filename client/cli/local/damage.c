@@ -131,16 +131,14 @@ static struct slice read_entries(int fd, struct block b, struct arena *a)
     return slice_make(data, tail <= b.len ? b.len - tail : 0);
 }
 
-/* Returns the first byte of the first key that is not below those of rows, or 0 if there is none. */
-static uint8_t seek_rows(struct slice entries, struct slice *out_value)
+/* Returns the first byte of the next key that is not below those of rows, or 0 if there is none. */
+static uint8_t seek_rows(struct reader *r, struct slice *out_value)
 {
-    struct reader r;
-    reader_init(&r, entries);
-    while (reader_ok(&r) && reader_left(&r) > 0) {
-        uint64_t shared = read_varint(&r), own = read_varint(&r), value_len = read_varint(&r);
-        struct slice key = read_raw(&r, own);
-        *out_value = read_raw(&r, value_len);
-        if (reader_ok(&r) && shared == 0 && key.len > 0 && key.data[0] >= ROW_KEY) {
+    while (reader_ok(r) && reader_left(r) > 0) {
+        uint64_t shared = read_varint(r), own = read_varint(r), value_len = read_varint(r);
+        struct slice key = read_raw(r, own);
+        *out_value = read_raw(r, value_len);
+        if (reader_ok(r) && shared == 0 && key.len > 0 && key.data[0] >= ROW_KEY) {
             return key.data[0];
         }
     }
@@ -156,16 +154,20 @@ static bool find_rows(int fd, struct block *out)
         pread(fd, footer, FOOTER_BYTES, info.st_size - FOOTER_BYTES) != FOOTER_BYTES) {
         return false;
     }
-    struct reader r;
+    struct reader r, index;
     reader_init(&r, slice_make(footer, FOOTER_BYTES));
     (void)read_place(&r); /* of the filters */
     struct slice value = {0};
-    if (seek_rows(read_entries(fd, read_place(&r), a), &value) == 0) {
-        return false;
+    reader_init(&index, read_entries(fd, read_place(&r), a));
+    uint8_t first = 0;
+    /* A key of the index only separates two blocks, so the first one may end before the rows. */
+    while (first == 0 && seek_rows(&index, &value) != 0) {
+        reader_init(&r, value);
+        *out = read_place(&r);
+        reader_init(&r, read_entries(fd, *out, a));
+        first = seek_rows(&r, &value);
     }
-    reader_init(&r, value);
-    *out = read_place(&r);
-    return seek_rows(read_entries(fd, *out, a), &value) == ROW_KEY;
+    return first == ROW_KEY;
 }
 
 /* ---- the damage ---- */
@@ -223,7 +225,8 @@ static struct status *damage_a_table(const struct local_damage *d)
     }
     return status_hint(
         status_new(NOT_FOUND, "node %" PRIu64 " has no table file with rows", d->node_id),
-        d->is_running ? "Insert some rows first. Encrypted files are left alone."
+        d->is_running ? "Insert some rows, and give the node a second to apply them. "
+                        "Encrypted files are left alone."
                       : "Start it and try again: a running node writes such a file.");
 }
 

@@ -1,9 +1,11 @@
 #!/usr/bin/python3
 """The scrubber's schedule, a disk that keeps failing, and `sherd local damage`. test_scrub.py [CASE...]"""
 import json
+import os
 import pathlib
 import signal
 import sys
+from unittest import mock
 
 from cluster import Cluster, query
 from server import Server, await_that, expect, expect_text, metric
@@ -153,6 +155,17 @@ def local_damage(stack):
     expect(query(c.connect(3), "SELECT count(*) FROM t WHERE v = 'row-' || id || '-' || repeat(md5(id::text), 30)") == [(300,)], "the rows")
 
 
+def local_damage_after_repairs(stack):
+    """A repair merges the files of a node's only store, so that a block of other keys precedes the rows."""
+    stack.enter_context(mock.patch.dict(os.environ, SHERD_LOOPS="1"))
+    c = stack.enter_context(Cluster())
+    query(c.connect(), "CREATE TABLE d AS SELECT generate_series(1, 1000) AS a")
+    c.cli("local", "damage", "2", "--dir", c.dir, check=False)
+    for _ in range(3):
+        await_that(lambda: c.cli("check", "--replicas", "-p", str(c.port + 1), check=False).returncode == 0, "all replicas are sound")
+        expect_text(c.cli("local", "damage", "2", "--dir", c.dir).stdout, "now has a flipped bit")
+
+
 def local_damage_of_the_only_copy(stack):
     c = stack.enter_context(Cluster(nodes=1))
     r = c.cli("local", "damage", "1", "--dir", c.dir, check=False)
@@ -162,4 +175,4 @@ def local_damage_of_the_only_copy(stack):
 if __name__ == "__main__":
     sys.exit(run((restarts_do_not_begin_anew, a_failing_disk_does_not_lead, files_that_cannot_be_read_fail_the_status,
                   no_node_is_removed_while_another_has_damage, a_misplaced_block_of_whole_records_is_repaired,
-                  a_lost_header_is_not_encrypted_anew, local_damage, local_damage_of_the_only_copy)))
+                  a_lost_header_is_not_encrypted_anew, local_damage, local_damage_after_repairs, local_damage_of_the_only_copy)))
