@@ -29,8 +29,8 @@
  * that the removal is tried again although the shard of a reference table wants learners.
  *
  * A request can reach the group long after it was sent, for example from a metadata leader that was frozen.
- * It may then remove a voter that the map counts, or add a member that has left the map. So each leader
- * reports its members, and a group that differs from the map is changed back.
+ * It may then remove a replica that the map names, give a vote to one of its learners, or add a member that has
+ * left the map. So each leader reports its members, and a group that differs from the map is changed back.
  *
  * Garbage: the watermark goes to the leader of each shard that was written since it last got one, together
  * with the pins below it. It goes there once more when one of those pins has gone.
@@ -473,6 +473,7 @@ struct health {
     size_t learner;      /* of the learners on good nodes, the furthest from the voters */
     size_t waiting;      /* one that does not get the log yet */
     size_t expelled;     /* a voter on a ready node that has no vote in the group */
+    size_t promoted;     /* a learner that has a vote in the group */
     uint64_t stray;      /* the id of a member of the group that has left the map, or 0 */
 };
 
@@ -491,9 +492,13 @@ static void compare_with_group(const struct place *p, const Sherd__V1__ShardDesc
         const Sherd__V1__ReplicaDesc *r = d->replicas[i];
         uint64_t bit = UINT64_C(1) << (r->replica_id % 64);
         strays &= ~bit;
-        if (replica_is_voter(r) && (leader->voters & bit) == 0 &&
-            place_node_is_ready(p->sched, r->node_id)) {
-            h->expelled = i;
+        bool is_ready = place_node_is_ready(p->sched, r->node_id);
+        if (replica_is_voter(r)) {
+            h->expelled = (leader->voters & bit) == 0 && is_ready ? i : h->expelled;
+        } else if ((leader->learners & bit) == 0 && (leader->voters & bit) != 0) {
+            h->promoted = i;
+        } else if ((leader->learners & bit) == 0 && is_ready) {
+            h->waiting = i;
         }
     }
     /* An id that has left the map never returns to it. The newest one with the bit is taken. */
@@ -531,7 +536,8 @@ static struct health health_of(const struct place *p, const Sherd__V1__ShardDesc
                        .diverged = SIZE_MAX,
                        .learner = SIZE_MAX,
                        .waiting = SIZE_MAX,
-                       .expelled = SIZE_MAX};
+                       .expelled = SIZE_MAX,
+                       .promoted = SIZE_MAX};
     compare_with_group(p, d, &h);
     h.stranded =
         voters_wanted(p) >= MOVE_VOTERS_MIN ? stranded_choose(p->sched, p->shard, d) : SIZE_MAX;
@@ -695,8 +701,9 @@ static struct status *shard_repair(struct fiber *f, struct place *p, Sherd__V1__
     }
     if (is_reference(d)) {
         Sherd__V1__ReplicaDesc *r = learner_to_vote(p, d, &h);
-        if (r == NULL) {
-            return learners_spread(f, p, d, &h);
+        if (r == NULL) { /* A vote cannot be taken back, so that learner is made again. */
+            return h.promoted != SIZE_MAX ? replica_drop(f, p, d, h.promoted)
+                                          : learners_spread(f, p, d, &h);
         }
         TRY(sched_compare_before_move(f, p->sched, d));
         return learner_promote(f, p, d, r);
@@ -718,7 +725,7 @@ static bool needs_repair(const struct place *p, const Sherd__V1__ShardDesc *d)
     struct health h = health_of(p, d);
     if (may_drop_lost(p, d, &h) || h.lost_learner != SIZE_MAX || h.diverged != SIZE_MAX ||
         h.stranded != SIZE_MAX || h.leaving != SIZE_MAX || h.good_voters < voters_wanted(p) ||
-        has_surplus(p, &h) || h.expelled != SIZE_MAX || h.stray != 0) {
+        has_surplus(p, &h) || h.expelled != SIZE_MAX || h.promoted != SIZE_MAX || h.stray != 0) {
         return true;
     }
     return is_reference(d) ? h.waiting != SIZE_MAX || has_lost_table(p, d) ||

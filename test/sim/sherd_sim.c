@@ -546,7 +546,7 @@ static void behind(struct reports *r, const char *what, uint64_t shard, uint64_t
     snprintf(r->why, sizeof(r->why), "%s (shard %d, node %d)", what, (int)shard, (int)node);
 }
 
-/* The group of a shard has the voters that the map counts, and no member that the map does not name. */
+/* The group of a shard has exactly the voters and the learners that the map names. */
 static void compare_members(struct reports *r, const struct shard_info *s)
 {
     uint64_t voters = 0, named = 0;
@@ -556,8 +556,7 @@ static void compare_members(struct reports *r, const struct shard_info *s)
     }
     for (int i = 0; i < r->count; i++) {
         if (r->items[i].shard == s->shard_id && r->items[i].voters != 0 &&
-            ((voters & ~r->items[i].voters) != 0 ||
-             ((r->items[i].voters | r->items[i].learners) & ~named) != 0)) {
+            (r->items[i].voters != voters || (voters | r->items[i].learners) != named)) {
             behind(r, "a leader has other members than the map", s->shard_id, r->items[i].node);
         }
     }

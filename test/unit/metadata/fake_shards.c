@@ -396,7 +396,7 @@ static void beat_once(struct fiber *f, struct world_node *n)
             rs->caller_node = k->load.node;
             rs->caller_rate = k->load.of_node;
             rs->last = 10 + k->entries;
-            rs->applied = k->replicas[p].is_added ? rs->last : 0;
+            rs->applied = k->replicas[p].is_added || k->replicas[p].has_log ? rs->last : 0;
             rs->stranded_bytes = k->replicas[p].stranded_bytes;
             if (k->leader == n->id) {
                 report_members(k, rs);

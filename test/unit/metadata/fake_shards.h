@@ -15,6 +15,7 @@ struct fake_replica {
     uint64_t id, node;
     bool is_voter, is_created;
     bool is_added; /* gets the log */
+    bool has_log;  /* It reports applied entries even while it is not added. */
     bool is_behind;
     uint64_t stranded_bytes; /* not 0: it has no room for a snapshot */
 };

@@ -753,10 +753,9 @@ static void a_reference_table_is_on_every_node(void **state)
     end();
 }
 
-/* The shard wants a learner on that node anyway, and must not take the former voter for one. */
-static void a_failed_removal_from_a_reference_shard_is_repeated(void **state)
+/* Three voters and a learner. */
+static void begin_with_reference_table(void)
 {
-    (void)state;
     begin(28, 4, 3);
     observer = 1;
     world_advance(&w, 2 * SECOND);
@@ -767,6 +766,30 @@ static void a_failed_removal_from_a_reference_shard_is_repeated(void **state)
     job.table_id = 20000;
     put_message(META_PREFIX_JOB, 900, &job);
     world_advance(&w, 10 * SECOND);
+}
+
+static void a_late_request_for_a_standing_learner_is_undone(void **state)
+{
+    (void)state;
+    begin_with_reference_table();
+    for (int is_promotion = 0; is_promotion < 2; is_promotion++) {
+        const struct shard_info *s = shard_of_table(20000);
+        struct fake_replica *r = replica_find(fake_find(s->shard_id), s->replicas[3].replica_id);
+        assert_false(r->is_voter);
+        r->is_voter = r->is_added = is_promotion;
+        r->has_log = true;
+        world_advance(&w, 8 * SECOND);
+        look();
+        reference_is(20000, 3, 1);
+    }
+    end();
+}
+
+/* The shard wants a learner on that node anyway, and must not take the former voter for one. */
+static void a_failed_removal_from_a_reference_shard_is_repeated(void **state)
+{
+    (void)state;
+    begin_with_reference_table();
     refuse_removals = true;
     const struct shard_info *s = shard_of_table(20000);
     assert_int_equal(s->replica_count, 4);
@@ -947,6 +970,7 @@ int main(void)
         cmocka_unit_test(former_incarnations_are_fenced_in_every_shard),
         cmocka_unit_test(a_large_shard_is_split),
         cmocka_unit_test(a_reference_table_is_on_every_node),
+        cmocka_unit_test(a_late_request_for_a_standing_learner_is_undone),
         cmocka_unit_test(a_failed_removal_from_a_reference_shard_is_repeated),
         cmocka_unit_test(shared_buckets_are_not_cut),
         cmocka_unit_test(an_entry_just_after_a_pass_leads_to_another),
