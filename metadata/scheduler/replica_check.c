@@ -16,6 +16,7 @@
 
 enum {
     CALL_MS = 5000,
+    ROWS_WAIT_MS = 2000,   /* for a voter that a split is just making */
     MARK_WAIT_MS = 10000,  /* for a leader */
     APPLY_WAIT_MS = 30000, /* for a follower to reach the marker */
     PAUSE_MS_MIN = 2,
@@ -86,9 +87,16 @@ static struct status *back_off(struct fiber *f, uint64_t *pause_ms)
 
 static struct status *prepare(struct fiber *f, struct check *c)
 {
+    uint64_t until = loop_now_ns(c->loop) + ms_to_ns(ROWS_WAIT_MS);
+    uint64_t pause_ms = PAUSE_MS_MIN;
     for (struct member *m = c->members; m < c->members + c->count; m++) {
         Sherd__V1__ChecksumReply *reply = NULL;
         struct status *st = call(f, c, m, STEP(PREPARE), c->arena, &reply);
+        while (status_is(st, STATUS_NOT_FOUND) && m->is_voter && loop_now_ns(c->loop) < until) {
+            status_free(st);
+            TRY(back_off(f, &pause_ms));
+            st = call(f, c, m, STEP(PREPARE), c->arena, &reply);
+        }
         if (st != NULL) {
             leave_out(c, m, st);
         }

@@ -371,7 +371,7 @@ static struct status *prepare(struct shard_server *s, const Sherd__V1__ChecksumR
     struct replica *r = server_replica(s, q->shard_id);
     if (r == NULL || r->group == NULL || group_replica_id(r->group) != q->replica_id ||
         r->state->epoch == 0 || r->fsm.lacks_state) {
-        return status_new(UNAVAILABLE, "it has no rows yet");
+        return status_new(NOT_FOUND, "it has no rows yet");
     }
     if (r->is_diverged || group_is_stopped(r->group)) {
         return status_new(UNAVAILABLE, "it has stopped");

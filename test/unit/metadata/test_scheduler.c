@@ -879,6 +879,8 @@ static void an_entry_just_after_a_pass_leads_to_another(void **state)
     end();
 }
 
+static int unready_answers; /* So often a replica will still say that it has no rows yet. */
+
 static struct status *answer_checksum(struct fiber *f, struct rpc_context *ctx, const void *request,
                                       void **out_reply, void *failure)
 {
@@ -887,6 +889,10 @@ static struct status *answer_checksum(struct fiber *f, struct rpc_context *ctx, 
     Sherd__V1__ChecksumReply *reply = ARENA_NEW(ctx->arena, Sherd__V1__ChecksumReply);
     sherd__v1__checksum_reply__init(reply);
     *out_reply = reply;
+    if (unready_answers > 0) {
+        unready_answers--;
+        return status_new(NOT_FOUND, "it has no rows yet");
+    }
     if (q->step != SHERD__V1__CHECKSUM_STEP__CHECKSUM_STEP_COLLECT) {
         return NULL;
     }
@@ -928,6 +934,7 @@ static void compare_replicas(struct fiber *f, struct world_node *n)
     struct status *st = check_with(f, status_new(NOT_FOUND, "it has forgotten"), a, &reply);
     assert_true(status_is(st, STATUS_CONFLICT));
     status_free(st);
+    unready_answers = 3; /* as just after a split */
     OK(check_with(f, NULL, a, &reply));
     assert_int_equal(reply->verdict, SHERD__V1__REPLICA_VERDICT__REPLICA_VERDICT_EQUAL);
 }
