@@ -357,11 +357,13 @@ struct status *literal_fixed(void *ctx, const struct literal *x, const char **ou
     if (type_names_object(x->type)) {
         return literal_bound(d, x, out);
     }
+    /* A stored query that is bound again is in the default style already. */
+    const struct type_io *written_in = d->x->env.view != NULL ? NULL : d->x->env.io;
     if (x->type != TYPE_INTERVAL) {
         TRY(read_literal(d, x, &v));
         struct type_io plain = literal_output_io(d);
         type_output(&plain, x->type, &v, &b);
-    } else if (!interval_spell_signs(d->x->env.io, x->text, &b)) {
+    } else if (!interval_spell_signs(written_in, x->text, &b)) {
         return NULL;
     }
     if (!slice_eq(buf_slice(&b), x->text)) {
