@@ -529,10 +529,12 @@ static struct status *ended_early(const struct cluster *c, struct node *n)
             : status_new(UNAVAILABLE, "node %d failed to start, with exit code %d", n->number,
                          WEXITSTATUS(code));
     char *tail = output_tail(c, n->number);
-    st = status_hint(status_detail(st, "%s", tail),
-                     "To give it an option, run \"sherdd --config sherd.yaml\" in \"%s/node%d\". "
-                     "To go on without it, run \"sherd local remove %d\".",
-                     c->dir, n->number, n->number);
+    st = status_hint(
+        status_detail(st, "%s", tail),
+        "For an option such as --rejoin, run \"sherdd --config sherd.yaml\" with it in "
+        "\"%s/node%d\", and stop that server once it is ready. If the node's removal was "
+        "interrupted, repeat \"sherd local remove %d\".",
+        c->dir, n->number, n->number);
     mem_free(tail);
     n->is_ours = false;
     forget_process(c, n);
