@@ -304,6 +304,21 @@ const char *collation_equates_by(const struct catalog *c, type_oid type, uint32_
                : NULL;
 }
 
+bool exclusion_ignores_collation(const struct catalog *c, const Sherd__V1__TableDesc *t,
+                                 const Sherd__V1__IndexDesc *ix)
+{
+    for (size_t i = 0; i < ix->n_columns; i++) {
+        const Sherd__V1__IndexColumn *key = ix->columns[i];
+        const Sherd__V1__ColumnDesc *column = t->columns[key->ordinal];
+        uint32_t collation = key->collation != 0 ? key->collation : column->collation;
+        if (strcmp(key->exclude_op, "=") == 0 && key->locale[0] == '\0' &&
+            collation_equates_by(c, column->type, collation) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
 const char *collation_case(struct arena *a, struct collation c)
 {
     if (c.icu_locale != NULL) {

@@ -40,6 +40,9 @@ struct collation collation_get(const struct plan_env *env, struct arena *a, uint
 const char *collation_order(struct arena *a, struct collation c);
 /* The locale of a nondeterministic collation, if values of the type obey it; otherwise NULL. */
 const char *collation_equates_by(const struct catalog *c, type_oid type, uint32_t oid);
+/* Release 0.11 kept the bytes of a key that = compares, if its exclusion constraint also had a range. */
+bool exclusion_ignores_collation(const struct catalog *c, const Sherd__V1__TableDesc *t,
+                                 const Sherd__V1__IndexDesc *ix);
 /* The locale of its upper and lower case; NULL: Unicode's simple mapping. */
 const char *collation_case(struct arena *a, struct collation c);
 /* In quotes where it needs them, and with its schema where the search path does not find it. */

@@ -68,6 +68,11 @@ static struct status *prepare_index(struct index_checks *all, const struct table
         status_free(st);
         return check_report(c, found);
     }
+    if (exclusion_ignores_collation(c->x->env.catalog, all->table, k.ix)) {
+        TRY(check_report(c, about_index(all, &k, PROBLEM_OUTDATED_INDEX, no_row,
+                                        "It ignores its nondeterministic collation, so it may "
+                                        "have admitted rows that conflict.")));
+    }
     st = vector_tree_verify(&(struct tree_reader){c->f, c->x->env.router, c->x->txn}, all->table,
                             k.ix);
     if (status_is(st, STATUS_CORRUPT)) {

@@ -740,15 +740,6 @@ static void warn_of_partition_keys(struct planner *p, const Sherd__V1__TableDesc
     }
 }
 
-/* Release 0.11 kept the bytes of a key that = compares, if its exclusion constraint also had a range. */
-static bool excludes_by_bytes(const struct catalog *cat, const Sherd__V1__ColumnDesc *c,
-                              const Sherd__V1__IndexColumn *key)
-{
-    return strcmp(key->exclude_op, "=") == 0 && key->locale[0] == '\0' &&
-           collation_equates_by(cat, c->type,
-                                key->collation != 0 ? key->collation : c->collation) != NULL;
-}
-
 /* Queries avoid an index whose rules of comparison are outdated, but its constraint still follows them. */
 static void warn_of_old_rules(struct planner *p, const struct table_write *w)
 {
@@ -758,11 +749,11 @@ static void warn_of_old_rules(struct planner *p, const struct table_write *w)
         if (!ix->unique && ix->exclude_method[0] == '\0') {
             continue;
         }
-        bool is_old = !ix->compares_by_operator && has_old_rules(p, t, ix->where_sql);
+        bool is_old = exclusion_ignores_collation(p->env->catalog, t, ix) ||
+                      (!ix->compares_by_operator && has_old_rules(p, t, ix->where_sql));
         for (size_t k = 0; k < ix->n_columns && !is_old; k++) {
             const Sherd__V1__ColumnDesc *c = t->columns[ix->columns[k]->ordinal];
             is_old = ignores_fields(p->env->catalog, t, ix->columns[k]) ||
-                     excludes_by_bytes(p->env->catalog, c, ix->columns[k]) ||
                      (c->is_virtual && !c->compares_by_operator &&
                       has_old_rules(p, t, c->generated_sql));
         }

@@ -3,6 +3,7 @@
 #include "ddl/ddl.h"
 
 #include "api/pb.h"
+#include "catalog/collation.h"
 #include "catalog/covering.h"
 #include "catalog/names.h"
 #include "catalog/opclass.h"
@@ -258,6 +259,7 @@ struct status *like_index(struct ddl *d, const Sherd__V1__TableDesc *old,
     if (ix->primary) {
         return rekey(d, old, ix);
     }
+    TRY(exclusion_ignores_collation(d->catalog, t, ix) ? index_set_order(d, t, ix) : NULL);
     index_renumber(d, t, ix);
     *add_index(d, t) = *ix;
     return index_add_locked(d, t, t->indexes[t->n_indexes - 1]);

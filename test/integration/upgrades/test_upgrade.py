@@ -358,7 +358,7 @@ def index_that_calls_geos(old):
 
 
 def exclusion_that_ignores_its_collation(old):
-    """Release 0.11.0 keeps the bytes of such a key. A write warns of that, until REINDEX has made the constraint right."""
+    """Release 0.11.0 keeps the bytes of such a key. Writes and the check say so, until REINDEX has made the constraint right."""
     os.environ["SHERDD"] = old
     with Cluster(1) as c:
         query(c.connect(1), """CREATE EXTENSION btree_gist;
@@ -375,11 +375,27 @@ def exclusion_that_ignores_its_collation(old):
                 query(conn, sql)
                 return [notice for notice in conn.notices if "earlier release" in notice]
         expect(warnings("INSERT INTO plain VALUES ('a', '[1,5)')") == [], "a deterministic collation causes no warning")
+        query(c.connect(1), "CREATE TABLE copied (LIKE of_key INCLUDING ALL)")
+        outdated = "SELECT count(*) FROM sherd_check() WHERE problem = 'outdated index'"
+        expect(query(c.connect(1), outdated) == [(3,)], "the check reports the old ones")
         for table in "of_column", "of_domain", "of_key":
             expect("REINDEX it" in str(warnings(f"INSERT INTO {table} VALUES ('a', '[1,5)')")), f"a write to {table} warns")
             query(c.connect(1), f"REINDEX TABLE {table}")
             expect(warnings(f"INSERT INTO {table} VALUES ('A', '[2,3)') ON CONFLICT DO NOTHING") == [], f"{table} no longer warns")
             expect(query(c.connect(1), f"SELECT count(*) FROM {table}") == [(1,)], f"{table} has kept the conflicting row out")
+        expect(query(c.connect(1), outdated) == [(0,)], "the check reports none after REINDEX")
+
+
+def refresh_keeps_an_old_definition(old):
+    """A query without relations is bound again by each REFRESH, which must not read it in the session's style."""
+    os.environ["SHERDD"] = old
+    with Cluster(1) as c:
+        query(c.connect(1), "CREATE MATERIALIZED VIEW m AS SELECT '-1 day 2 hours'::interval AS a")
+        restart(c, 1, SHERDD)
+        conn = c.connect_retry(1)
+        for style in "sql_standard", "postgres":
+            query(conn, f"SET IntervalStyle = {style}; REFRESH MATERIALIZED VIEW m")
+            expect(query(conn, "SELECT a = '-22 hours' FROM m") == [(True,)], f"the value after a refresh in the style {style}")
 
 
 if __name__ == "__main__":
@@ -399,4 +415,5 @@ if __name__ == "__main__":
         CASES.append(("an index that calls GEOS", lambda: index_that_calls_geos(OLD_SERVER)))
     if OLD == "37401b06":
         CASES.append(("an old exclusion constraint", lambda: exclusion_that_ignores_its_collation(OLD_SERVER)))
+        CASES.append(("an old materialized view", lambda: refresh_keeps_an_old_definition(OLD_SERVER)))
     sys.exit(run_cases([case for case in CASES if len(sys.argv) < 3 or case[0] in sys.argv[2:]]))
