@@ -22,7 +22,8 @@ struct status *inspect_in_session_formats(struct fiber *f, const struct plan_env
  * with fields, such as '-1 2' DAY TO HOUR, was stored as it was written. */
 static inline bool is_default_style_interval(type_oid type, int32_t typmod)
 {
-    return type == TYPE_INTERVAL && typmod < 0;
+    enum { ALL_FIELDS = 0x7fff }; /* in the upper half of a typmod that has only a precision */
+    return type == TYPE_INTERVAL && (typmod < 0 || typmod >> 16 == ALL_FIELDS);
 }
 
 #endif

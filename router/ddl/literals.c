@@ -333,18 +333,44 @@ static struct status *see_constant(ProtobufCMessage *m, void *ctx)
     return NULL;
 }
 
-/* A literal that the statement does not contain was copied from a stored definition, as by LIKE. */
-static struct status *read_literal(struct ddl *d, const struct literal *x, struct datum *out)
+/* A literal that the statement does not contain is from a stored definition, as with LIKE or REFRESH. */
+static struct status *find_origin(struct ddl *d, const struct literal *x, bool *out_is_stored)
 {
-    const struct plan_env *env = &d->x->env;
-    struct literal_search s = {.text = x->text};
-    struct status *st = type_input(d->a, env->io, x->type, -1, x->text, out);
-    if (!status_is(st, STATUS_DENIED) || d->parsed == NULL) {
+    struct literal_search s = {.text = x->text, .is_found = d->parsed == NULL};
+    TRY(s.is_found ? NULL
+                   : tree_each((ProtobufCMessage *)(uintptr_t)parsed_node(d->parsed, d->index),
+                               see_constant, &s));
+    *out_is_stored = !s.is_found;
+    return NULL;
+}
+
+/* The formats in which a literal is written. The intervals of a stored one are in the default style. */
+static struct status *formats_of(struct ddl *d, const struct literal *x, const struct type_io **out)
+{
+    const struct type_io *io = *out = d->x->env.io;
+    bool is_stored = false;
+    TRY(io != NULL && io->interval_style == INTERVAL_STYLE_SQL ? find_origin(d, x, &is_stored)
+                                                               : NULL);
+    if (is_stored) {
+        struct type_io *usual = ARENA_NEW(d->a, struct type_io);
+        *usual = *io;
+        usual->interval_style = INTERVAL_STYLE_POSTGRES;
+        *out = usual;
+    }
+    return NULL;
+}
+
+static struct status *read_literal(struct ddl *d, const struct type_io *io, const struct literal *x,
+                                   struct datum *out)
+{
+    struct status *st = type_input(d->a, io, x->type, -1, x->text, out);
+    if (!status_is(st, STATUS_DENIED)) {
         return st;
     }
     status_free(st);
-    TRY(tree_each((ProtobufCMessage *)(uintptr_t)parsed_node(d->parsed, d->index), see_constant, &s));
-    const struct type_io *io = s.is_found ? env->io : stored_literal_io(env, d->a, env->io, x->type);
+    bool is_stored = false;
+    TRY(find_origin(d, x, &is_stored));
+    io = is_stored ? stored_literal_io(&d->x->env, d->a, io, x->type) : io;
     return type_input(d->a, io, x->type, -1, x->text, out);
 }
 
@@ -357,10 +383,10 @@ struct status *literal_fixed(void *ctx, const struct literal *x, const char **ou
     if (type_names_object(x->type)) {
         return literal_bound(d, x, out);
     }
-    /* A stored query that is bound again is in the default style already. */
-    const struct type_io *written_in = d->x->env.view != NULL ? NULL : d->x->env.io;
+    const struct type_io *written_in = NULL;
+    TRY(formats_of(d, x, &written_in));
     if (x->type != TYPE_INTERVAL) {
-        TRY(read_literal(d, x, &v));
+        TRY(read_literal(d, written_in, x, &v));
         struct type_io plain = literal_output_io(d);
         type_output(&plain, x->type, &v, &b);
     } else if (!interval_spell_signs(written_in, x->text, &b)) {

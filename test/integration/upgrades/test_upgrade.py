@@ -386,16 +386,24 @@ def exclusion_that_ignores_its_collation(old):
         expect(query(c.connect(1), outdated) == [(0,)], "the check reports none after REINDEX")
 
 
-def refresh_keeps_an_old_definition(old):
-    """A query without relations is bound again by each REFRESH, which must not read it in the session's style."""
+def old_intervals_keep_their_signs(old):
+    """Release 0.11.0 stored these literals as written. Statements that bind or copy them must not read them in the session's style."""
     os.environ["SHERDD"] = old
     with Cluster(1) as c:
-        query(c.connect(1), "CREATE MATERIALIZED VIEW m AS SELECT '-1 day 2 hours'::interval AS a")
+        query(c.connect(1), """
+            CREATE MATERIALIZED VIEW m AS SELECT '-1 day 2 hours'::interval AS a, '{"-1 day 2 hours"}'::interval[] AS list;
+            CREATE TABLE p (id int, a interval GENERATED ALWAYS AS (id * interval '-1 day 2 hours') STORED) PARTITION BY LIST (id);
+            CREATE TABLE d (a interval DEFAULT '-1 day 2.0001 hours'); CREATE VIEW v AS SELECT '-1 day 2 hours'::interval(0) AS a""")
         restart(c, 1, SHERDD)
         conn = c.connect_retry(1)
+        query(conn, """SET IntervalStyle = sql_standard; REFRESH MATERIALIZED VIEW m; CREATE TABLE p1 PARTITION OF p FOR VALUES IN (1);
+                       CREATE TABLE l (LIKE p INCLUDING ALL); ALTER TABLE d ALTER a TYPE interval(0)""")
         for style in "sql_standard", "postgres":
-            query(conn, f"SET IntervalStyle = {style}; REFRESH MATERIALIZED VIEW m")
-            expect(query(conn, "SELECT a = '-22 hours' FROM m") == [(True,)], f"the value after a refresh in the style {style}")
+            query(conn, f"SET IntervalStyle = {style}; INSERT INTO p VALUES (1); INSERT INTO l VALUES (1); INSERT INTO d DEFAULT VALUES")
+            for source in "a FROM m", "a FROM p", "a FROM l", "a FROM d", "a FROM v":
+                expect(query(conn, f"SELECT DISTINCT '-22 hours' = {source}") == [(True,)], f"{source} in the style {style}")
+        query(conn, "REFRESH MATERIALIZED VIEW m")
+        expect(query(conn, "SELECT a = '-22 hours' AND a = list[1] FROM m") == [(True,)], "the definition of the materialized view")
 
 
 if __name__ == "__main__":
@@ -415,5 +423,5 @@ if __name__ == "__main__":
         CASES.append(("an index that calls GEOS", lambda: index_that_calls_geos(OLD_SERVER)))
     if OLD == "37401b06":
         CASES.append(("an old exclusion constraint", lambda: exclusion_that_ignores_its_collation(OLD_SERVER)))
-        CASES.append(("an old materialized view", lambda: refresh_keeps_an_old_definition(OLD_SERVER)))
+        CASES.append(("old intervals", lambda: old_intervals_keep_their_signs(OLD_SERVER)))
     sys.exit(run_cases([case for case in CASES if len(sys.argv) < 3 or case[0] in sys.argv[2:]]))
