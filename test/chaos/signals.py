@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Do the signals tell the truth? Holds each fault of the chaos rows for some seconds, on the cluster of its row, and compares /ready,
+"""Do the signals tell the truth? Holds each fault of the chaos rows for some seconds, on a new cluster of its row, and compares /ready,
 `sherd status` and the metrics with what a client of each node experiences. After each fault, all signals must be green again.
 
 Exit codes: 0 passed, 1 failed, 77 none of the faults can run here.
@@ -253,16 +253,17 @@ def try_fault(x, name, fault, writers, clock):
     return not untrue
 
 
-def try_row(row, faults, rng):
+def try_on_new_cluster(row, name, fault, rng):
+    """A link that has failed before keeps its detour, and its warning, for up to a minute. So no two faults share a cluster."""
     clock = Stopwatch()
     with Cluster(row.nodes, row.routers, row.use_namespaces, storage_settings=row.settings) as cluster:
         row.prepare(cluster)
         cluster.start()
         x = nemesis.Faults(cluster, client.History(), threading.Event(), rng, {})
         with Writers(cluster) as writers:
-            results = [try_fault(x, name, fault, writers, clock) for name, fault in faults.items()]
+            is_true = try_fault(x, name, fault, writers, clock)
     clock.stop()
-    return results
+    return is_true
 
 
 def main():
@@ -282,7 +283,7 @@ def main():
         if chosen and row.missing():
             print(f"skipped {', '.join(chosen)}: {row.missing()}")
         elif chosen:
-            results += try_row(row, chosen, rng)
+            results += [try_on_new_cluster(row, name, fault, rng) for name, fault in chosen.items()]
     if not results:
         return SKIPPED
     return 0 if all(results) else 1
