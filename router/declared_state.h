@@ -326,6 +326,7 @@
     X(logged.at_statement, KEPT, OWN, NEVER, "") \
     \
     X(reserving, UNSEEN, OWN, NEVER, "") \
+    X(guards, UNSEEN, OWN, NEVER, "") \
     X(patience, UNSEEN, OWN, NEVER, "") \
     X(claim_advances, UNSEEN, OWN, NEVER, "") \
     X(claim_advance_ns, UNSEEN, OWN, NEVER, "") \

@@ -9,6 +9,7 @@
 #include "catalog/opclass.h"
 #include "ddl/index/index_sharding.h"
 #include "ddl/partition/partition.h"
+#include "ddl/type/collations.h"
 #include "ddl/type/type.h"
 #include "exec/write/exclusion.h"
 #include "not_null.h"
