@@ -28,7 +28,7 @@ struct switching {
     struct fiber *f;
     struct router *router;
     uint32_t database;
-    const struct txn *own;
+    struct txn *own;
     uint64_t deadline_ns;
     struct logging_state state; /* each step compares its revision */
 };
@@ -287,7 +287,7 @@ static bool database_exists(struct router *r, uint32_t database)
 }
 
 struct status *logging_follow_slots(struct fiber *f, struct router *r, uint32_t database,
-                                    const struct txn *own, uint64_t timeout_ms)
+                                    struct txn *own, uint64_t timeout_ms)
 {
     uint64_t patience_ns = ms_to_ns(timeout_ms != 0 ? timeout_ms : PATIENCE_MS);
     struct switching x = {f, r, database, own, loop_clock_ns(r->loop) + patience_ns, {0}};

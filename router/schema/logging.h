@@ -31,7 +31,7 @@ enum logging_scope { LOGGING_OFF, LOGGING_PUBLISHED, LOGGING_ALL };
  * tables, other than `own` (may be NULL): 55P03 after timeout_ms (0: a minute). Lowering waits for
  * nobody, and leaves a locked table for the next call. */
 struct status *logging_follow_slots(struct fiber *f, struct router *r, uint32_t database,
-                                    const struct txn *own, uint64_t timeout_ms) STATUS_MUST_CHECK;
+                                    struct txn *own, uint64_t timeout_ms) STATUS_MUST_CHECK;
 
 /* The scope that new descriptors must obey. The revision is 0 if the database never had a slot. */
 enum logging_scope logging_scope_of(struct router *r, uint32_t database, uint64_t *out_revision);
