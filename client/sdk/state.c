@@ -40,7 +40,8 @@ void state_restore_first(sherd_connection *c, const char *sql)
     SCOPED_ARENA(a);
     Sherd__V1__SessionState state = *c->state;
     state.version = 0;
-    state.restore = ARENA_ARRAY(a, char *, ++state.n_restore);
+    state.n_restore++;
+    state.restore = ARENA_ARRAY(a, char *, state.n_restore);
     state.restore[0] = (char *)sql;
     for (size_t i = 1; i < state.n_restore; i++) {
         state.restore[i] = c->state->restore[i - 1];

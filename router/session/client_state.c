@@ -149,8 +149,8 @@ static void list_restoring(struct session *s, struct arena *a, Sherd__V1__Sessio
 {
     out->restore =
         ARENA_ARRAY(a, char *, 2 * HASH_COUNT(s->settings) + HASH_COUNT(s->notify.channels) + 2);
-    if (client_has_currval(
-            s)) { /* Release 0.11 keeps it as a custom setting, so the digests differ. */
+    /* Release 0.11 keeps the mark as a custom setting, so the digests differ. */
+    if (client_has_currval(s)) {
         out->restore[out->n_restore++] = arena_strdup(a, LOST_CURRVAL_STATEMENT);
     }
     for (const struct session_setting *v = s->settings; v != NULL; v = v->hh.next) {
