@@ -160,7 +160,7 @@ def local_damage_after_repairs(stack):
     stack.enter_context(mock.patch.dict(os.environ, SHERD_LOOPS="1"))
     c = stack.enter_context(Cluster())
     query(c.connect(), "CREATE TABLE d AS SELECT generate_series(1, 1000) AS a")
-    c.cli("local", "damage", "2", "--dir", c.dir, check=False)
+    c.cli("local", "damage", "2", "--dir", c.dir, check=False)  # This writes a table file, which may not have the rows yet.
     for _ in range(3):
         await_that(lambda: c.cli("check", "--replicas", "-p", str(c.port + 1), check=False).returncode == 0, "all replicas are sound")
         expect_text(c.cli("local", "damage", "2", "--dir", c.dir).stdout, "now has a flipped bit")
