@@ -18,9 +18,10 @@ static void free_parsed(void *parsed)
     parsed_free(parsed);
 }
 
-struct status *query_bind(struct ddl *d, const struct definition *def, enum version_feature feature,
-                          bool *out_temporary)
+struct status *query_bind(struct ddl *d, enum text_origin origin, const struct definition *def,
+                          enum version_feature feature, bool *out_temporary)
 {
+    struct literal_fixing fixing = {.d = d, .origin = origin};
     struct plan_env env = d->x->env;
     struct query q = {.arena = d->a};
     struct analyzer z = {.q = &q, .a = d->a, .f = d->f, .env = &env, .params_fixed = true};
@@ -35,7 +36,7 @@ struct status *query_bind(struct ddl *d, const struct definition *def, enum vers
     TRY(parse_sql(d->f, slice_str(*def->sql), &parsed));
     arena_on_free(d->a, free_parsed, parsed);
     TRY(analyze_stored(&z, parsed_node(parsed, 0)));
-    TRY(literals_rewrite(d, &found, 0, literal_fixed, d, def->sql));
+    TRY(literals_rewrite(d, &found, 0, literal_fixed, &fixing, def->sql));
 
     *out_temporary = false;
     *def->n_sources = 0;

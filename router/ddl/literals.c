@@ -318,78 +318,47 @@ struct type_io literal_output_io(struct ddl *d)
 
 /* ---- dates and times ---- */
 
-struct literal_search {
-    struct slice text;
-    bool is_found;
-};
-
-static struct status *see_constant(ProtobufCMessage *m, void *ctx)
-{
-    struct literal_search *s = ctx;
-    if (m->descriptor == &pg_query__a__const__descriptor) {
-        const PgQuery__AConst *c = (const PgQuery__AConst *)m;
-        s->is_found |= c->val_case == PG_QUERY__A__CONST__VAL_SVAL && slice_eq(slice_str(c->sval->sval), s->text);
-    }
-    return NULL;
-}
-
-/* A literal that the statement does not contain is from a stored definition, as with LIKE or REFRESH. */
-static struct status *find_origin(struct ddl *d, const struct literal *x, bool *out_is_stored)
-{
-    struct literal_search s = {.text = x->text, .is_found = d->parsed == NULL};
-    TRY(s.is_found ? NULL
-                   : tree_each((ProtobufCMessage *)(uintptr_t)parsed_node(d->parsed, d->index),
-                               see_constant, &s));
-    *out_is_stored = !s.is_found;
-    return NULL;
-}
-
 /* The formats in which a literal is written. The intervals of a stored one are in the default style. */
-static struct status *formats_of(struct ddl *d, const struct literal *x, const struct type_io **out)
+static const struct type_io *formats_of(struct ddl *d, enum text_origin origin)
 {
-    const struct type_io *io = *out = d->x->env.io;
-    bool is_stored = false;
-    TRY(io != NULL && io->interval_style == INTERVAL_STYLE_SQL ? find_origin(d, x, &is_stored)
-                                                               : NULL);
-    if (is_stored) {
-        struct type_io *usual = ARENA_NEW(d->a, struct type_io);
-        *usual = *io;
-        usual->interval_style = INTERVAL_STYLE_POSTGRES;
-        *out = usual;
+    const struct type_io *io = d->x->env.io;
+    if (origin != TEXT_OF_CATALOG || io == NULL || io->interval_style != INTERVAL_STYLE_SQL) {
+        return io;
     }
-    return NULL;
+    struct type_io *usual = ARENA_NEW(d->a, struct type_io);
+    *usual = *io;
+    usual->interval_style = INTERVAL_STYLE_POSTGRES;
+    return usual;
 }
 
-static struct status *read_literal(struct ddl *d, const struct type_io *io, const struct literal *x,
+static struct status *read_literal(struct ddl *d, enum text_origin origin, const struct literal *x,
                                    struct datum *out)
 {
+    const struct type_io *io = formats_of(d, origin);
     struct status *st = type_input(d->a, io, x->type, -1, x->text, out);
-    if (!status_is(st, STATUS_DENIED)) {
+    if (origin != TEXT_OF_CATALOG || !status_is(st, STATUS_DENIED)) {
         return st;
     }
     status_free(st);
-    bool is_stored = false;
-    TRY(find_origin(d, x, &is_stored));
-    io = is_stored ? stored_literal_io(&d->x->env, d->a, io, x->type) : io;
+    io = stored_literal_io(&d->x->env, d->a, io, x->type);
     return type_input(d->a, io, x->type, -1, x->text, out);
 }
 
 struct status *literal_fixed(void *ctx, const struct literal *x, const char **out)
 {
-    struct ddl *d = ctx;
+    const struct literal_fixing *fixing = ctx;
+    struct ddl *d = fixing->d;
     SCOPED_BUF(b);
     struct datum v;
     *out = NULL;
     if (type_names_object(x->type)) {
         return literal_bound(d, x, out);
     }
-    const struct type_io *written_in = NULL;
-    TRY(formats_of(d, x, &written_in));
     if (x->type != TYPE_INTERVAL) {
-        TRY(read_literal(d, written_in, x, &v));
+        TRY(read_literal(d, fixing->origin, x, &v));
         struct type_io plain = literal_output_io(d);
         type_output(&plain, x->type, &v, &b);
-    } else if (!interval_spell_signs(written_in, x->text, &b)) {
+    } else if (!interval_spell_signs(formats_of(d, fixing->origin), x->text, &b)) {
         return NULL;
     }
     if (!slice_eq(buf_slice(&b), x->text)) {
@@ -403,8 +372,9 @@ typedef struct status *(*analyze_fn)(struct fiber *f, const struct plan_env *env
                                      struct arena *a, struct expr **out);
 
 static struct status *literals_in_expr(struct ddl *d, const Sherd__V1__TableDesc *t, type_oid type,
-                                       analyze_fn analyze, char **io_sql)
+                                       analyze_fn analyze, enum text_origin origin, char **io_sql)
 {
+    struct literal_fixing fixing = {.d = d, .origin = origin};
     /* The literals in ROW(...) get their types from the cast to the column's type. */
     bool is_row = type_is_row(type) && (**io_sql == '(' || strncmp(*io_sql, "ROW(", 4) == 0);
     const char *head = is_row ? "CAST(" : "";
@@ -421,8 +391,8 @@ static struct status *literals_in_expr(struct ddl *d, const Sherd__V1__TableDesc
         if (e != NULL) {
             literal_note(&found, e, type);
         }
-        TRY(literals_rewrite(d, &found, (int)(strlen("SELECT ") + strlen(head)), literal_fixed, d,
-                             io_sql));
+        TRY(literals_rewrite(d, &found, (int)(strlen("SELECT ") + strlen(head)), literal_fixed,
+                             &fixing, io_sql));
         goes_on = e == NULL && *io_sql != was;
     }
     return NULL;
@@ -451,8 +421,8 @@ static struct catalog *with_new_relations(struct ddl *d, const Sherd__V1__TableD
     return c;
 }
 
-struct status *literals_fix(struct ddl *d, const Sherd__V1__TableDesc *t, type_oid type,
-                            char **io_sql)
+struct status *literals_fix_from(struct ddl *d, enum text_origin origin,
+                                 const Sherd__V1__TableDesc *t, type_oid type, char **io_sql)
 {
     bool may_call = catalog_routines_stamp(d->x->env.catalog) != 0;
     if (*io_sql == NULL || (strchr(*io_sql, '\'') == NULL && !may_call)) {
@@ -460,13 +430,19 @@ struct status *literals_fix(struct ddl *d, const Sherd__V1__TableDesc *t, type_o
     }
     struct catalog *given = d->x->env.catalog, *wider = with_new_relations(d, t);
     d->x->env.catalog = wider;
-    struct status *st = literals_in_expr(d, t, type, analyze_table_expr, io_sql);
+    struct status *st = literals_in_expr(d, t, type, analyze_table_expr, origin, io_sql);
     d->x->env.catalog = given;
     catalog_unref(wider);
     return st;
 }
 
+struct status *literals_fix(struct ddl *d, const Sherd__V1__TableDesc *t, type_oid type,
+                            char **io_sql)
+{
+    return literals_fix_from(d, TEXT_OF_STATEMENT, t, type, io_sql);
+}
+
 struct status *literals_fix_when(struct ddl *d, const Sherd__V1__TableDesc *t, char **io_sql)
 {
-    return literals_in_expr(d, t, TYPE_BOOL, analyze_stored_when, io_sql);
+    return literals_in_expr(d, t, TYPE_BOOL, analyze_stored_when, TEXT_OF_STATEMENT, io_sql);
 }

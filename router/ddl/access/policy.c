@@ -110,7 +110,7 @@ static struct status *set_text(struct ddl *d, const struct definition *def, PgQu
     struct status *st = view_text_of(d, (PgQuery__Node *)(uintptr_t)parsed_node(p, 0), def->sql);
     parsed_free(p);
     TRY(st);
-    return query_bind(d, def, FEATURE_BOUND_DEFINITIONS, &is_temporary);
+    return query_bind(d, TEXT_OF_STATEMENT, def, FEATURE_BOUND_DEFINITIONS, &is_temporary);
 }
 
 static struct status *set_roles(struct ddl *d, Sherd__V1__PolicyDesc *p,

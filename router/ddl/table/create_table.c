@@ -610,9 +610,27 @@ static void primary_first(Sherd__V1__TableDesc *t)
     }
 }
 
+/* A generated column that the statement does not define has come from LIKE or from a parent. */
+static enum text_origin origin_of_generated(const PgQuery__CreateStmt *s, const char *column)
+{
+    for (size_t i = 0; i < s->n_table_elts; i++) {
+        const PgQuery__Node *e = s->table_elts[i];
+        bool is_column = e->node_case == PG_QUERY__NODE__NODE_COLUMN_DEF &&
+                         strcmp(e->column_def->colname, column) == 0;
+        for (size_t k = 0; is_column && k < e->column_def->n_constraints; k++) {
+            if (e->column_def->constraints[k]->constraint->contype ==
+                PG_QUERY__CONSTR_TYPE__CONSTR_GENERATED) {
+                return TEXT_OF_STATEMENT;
+            }
+        }
+    }
+    return TEXT_OF_CATALOG;
+}
+
 /* Expressions of the new table must make sense: analyzed once here, so that the user hears of a
  * mistake now. */
-static struct status *check_expressions(struct ddl *d, const Sherd__V1__TableDesc *t)
+static struct status *check_expressions(struct ddl *d, const Sherd__V1__TableDesc *t,
+                                        const PgQuery__CreateStmt *s)
 {
     struct expr *e;
     for (size_t i = 0; i < t->n_columns; i++) {
@@ -621,7 +639,8 @@ static struct status *check_expressions(struct ddl *d, const Sherd__V1__TableDes
             TRY(column_default_expr(d, t, c, &e));
         }
         if (column_is_generated(c)) {
-            TRY(literals_fix(d, t, c->type, &c->generated_sql));
+            TRY(literals_fix_from(d, origin_of_generated(s, c->name), t, c->type,
+                                  &c->generated_sql));
             TRY(column_generated_expr(d, t, c, &e));
         }
     }
@@ -799,7 +818,7 @@ struct status *ddl_create_table(struct ddl *d, const PgQuery__CreateStmt *s)
     }
     TRY(colocation_of_new(d, t));
     TRY(placement_check_options(d, t, s->n_options, s->options));
-    TRY(check_expressions(d, t));
+    TRY(check_expressions(d, t, s));
     TRY(ttl_take_options(d, t));
     TRY(s->partspec != NULL ? partition_key_from_def(d, t, s->partspec) : NULL);
     t->version = TABLE_VERSION_UNPUBLISHED;

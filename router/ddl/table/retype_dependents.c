@@ -131,7 +131,7 @@ static struct status *spell_out_casts(struct ddl *d, const Sherd__V1__TableDesc 
     env.io = &io;
     TRY(expr_text_renamed(d, old->name, print_expr(&env, d->a, old, *io_sql, form), NULL, NULL,
                           io_sql));
-    return literals_fix(d, fresh, form.type, io_sql);
+    return literals_fix_from(d, TEXT_OF_CATALOG, fresh, form.type, io_sql);
 }
 
 struct status *retype_default(struct ddl *d, const Sherd__V1__TableDesc *old,

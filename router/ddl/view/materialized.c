@@ -15,7 +15,8 @@
 #define NOT_FILLED 1
 #define FILLED 2
 
-static struct status *put_form(struct ddl *d, uint32_t id, char *sql, uint32_t materialized)
+static struct status *put_form(struct ddl *d, uint32_t id, enum text_origin origin, char *sql,
+                               uint32_t materialized)
 {
     Sherd__V1__TableDesc *t;
     TRY(copy_table(d, catalog_table_by_id(d->catalog, id), &t));
@@ -23,7 +24,7 @@ static struct status *put_form(struct ddl *d, uint32_t id, char *sql, uint32_t m
     t->materialized = materialized;
     TRY(materialized != 0 ? ttl_take_options(d, t) : NULL);
     bool is_temporary = false;
-    TRY(materialized != 0 && t->n_sources == 0 ? view_bind(d, t, &is_temporary) : NULL);
+    TRY(materialized != 0 && t->n_sources == 0 ? view_bind(d, origin, t, &is_temporary) : NULL);
     if (is_temporary) {
         return status_new(UNSUPPORTED, "materialized views must not use temporary tables or views");
     }
@@ -37,7 +38,7 @@ struct status *materialized_create(struct ddl *d, const char *schema, const char
     uint64_t n = 0;
     uint32_t id = t->id;
     TRY(with_data ? fill_from_query(d, table_ref(d, t), sql, &n) : NULL);
-    TRY(put_form(d, id, sql, with_data ? FILLED : NOT_FILLED));
+    TRY(put_form(d, id, TEXT_OF_STATEMENT, sql, with_data ? FILLED : NOT_FILLED));
     d->tag = with_data ? "SELECT" : "CREATE MATERIALIZED VIEW";
     d->x->rows_affected = n;
     return NULL;
@@ -93,13 +94,13 @@ struct status *ddl_refresh(struct ddl *d, const PgQuery__RefreshMatViewStmt *s)
     char *sql = arena_strdup(d->a, t->view_sql);
     uint32_t id = t->id;
     uint64_t n;
-    TRY(put_form(d, id, arena_strdup(d->a, ""), 0));
+    TRY(put_form(d, id, TEXT_OF_CATALOG, arena_strdup(d->a, ""), 0));
     d->has_rows = true;
     t = catalog_table_by_id(d->catalog, id);
     TRY(delete_all_rows(d, t, d->x->txn));
     TRY(s->skip_data ? NULL : fill_as_owner(d, t, sql, &n));
     d->x->env.view = t; /* A query that is bound again reads the system relations as it did. */
-    struct status *st = put_form(d, id, sql, s->skip_data ? NOT_FILLED : FILLED);
+    struct status *st = put_form(d, id, TEXT_OF_CATALOG, sql, s->skip_data ? NOT_FILLED : FILLED);
     d->x->env.view = NULL;
     return st;
 }

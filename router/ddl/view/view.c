@@ -138,11 +138,12 @@ struct status *view_text_of(struct ddl *d, PgQuery__Node *query, char **out)
     return deparse_statement(d, query, out);
 }
 
-struct status *view_bind(struct ddl *d, Sherd__V1__TableDesc *view, bool *out_temporary)
+struct status *view_bind(struct ddl *d, enum text_origin origin, Sherd__V1__TableDesc *view,
+                         bool *out_temporary)
 {
     struct definition query = {
         .sql = &view->view_sql, .sources = &view->sources, .n_sources = &view->n_sources};
-    return query_bind(d, &query, FEATURE_BOUND_VIEWS, out_temporary);
+    return query_bind(d, origin, &query, FEATURE_BOUND_VIEWS, out_temporary);
 }
 
 static struct status *view_columns(struct ddl *d, const PgQuery__ViewStmt *s, const char *sql,
@@ -265,7 +266,7 @@ static struct status *define(struct ddl *d, const PgQuery__ViewStmt *s, Sherd__V
         bool is_kept = old != NULL && i < old->n_columns && old->columns[i]->type == c->type;
         TRY(is_kept ? NULL : permit_column_type(d, c->type, c->domain));
     }
-    TRY(view_bind(d, t, &is_temporary));
+    TRY(view_bind(d, TEXT_OF_STATEMENT, t, &is_temporary));
     TRY(view_options(d, t, s));
     if (is_temporary && where.relpersistence[0] != 't') {
         ddl_notice(d, "view \"%s\" will be a temporary view", t->name);

@@ -3,10 +3,11 @@
 #define ROUTER_DDL_VIEW_H
 
 #include "ddl/ddl.h"
+#include "ddl/literals.h"
 
 /* ---- view.c ---- */
 /* query_bind() for a view whose text is set. */
-struct status *view_bind(struct ddl *d, Sherd__V1__TableDesc *view,
+struct status *view_bind(struct ddl *d, enum text_origin origin, Sherd__V1__TableDesc *view,
                          bool *out_temporary) STATUS_MUST_CHECK;
 
 /* ---- view_options.c ---- */

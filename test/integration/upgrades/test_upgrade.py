@@ -392,16 +392,22 @@ def old_intervals_keep_their_signs(old):
     with Cluster(1) as c:
         query(c.connect(1), """
             CREATE MATERIALIZED VIEW m AS SELECT '-1 day 2 hours'::interval AS a, '{"-1 day 2 hours"}'::interval[] AS list;
-            CREATE TABLE p (id int, a interval GENERATED ALWAYS AS (id * interval '-1 day 2 hours') STORED) PARTITION BY LIST (id);
+            CREATE TABLE p (id int, b interval, a interval GENERATED ALWAYS AS (id * interval '-1 day 2 hours') STORED)
+                PARTITION BY LIST (id);
             CREATE TABLE d (a interval DEFAULT '-1 day 2.0001 hours'); CREATE VIEW v AS SELECT '-1 day 2 hours'::interval(0) AS a""")
         restart(c, 1, SHERDD)
         conn = c.connect_retry(1)
-        query(conn, """SET IntervalStyle = sql_standard; REFRESH MATERIALIZED VIEW m; CREATE TABLE p1 PARTITION OF p FOR VALUES IN (1);
-                       CREATE TABLE l (LIKE p INCLUDING ALL); ALTER TABLE d ALTER a TYPE interval(0)""")
+        # The statements contain the same strings, which there have the session's meaning.
+        query(conn, """
+            SET IntervalStyle = sql_standard; REFRESH MATERIALIZED VIEW m;
+            CREATE TABLE p1 PARTITION OF p (b DEFAULT '-1 day 2 hours') FOR VALUES IN (1);
+            CREATE TABLE l (LIKE p INCLUDING ALL, own interval GENERATED ALWAYS AS (id * interval '-1 day 2 hours') STORED);
+            ALTER TABLE d ALTER a TYPE interval(0) USING coalesce(a, '-1 day 2.0001 hours')""")
         for style in "sql_standard", "postgres":
             query(conn, f"SET IntervalStyle = {style}; INSERT INTO p VALUES (1); INSERT INTO l VALUES (1); INSERT INTO d DEFAULT VALUES")
             for source in "a FROM m", "a FROM p", "a FROM l", "a FROM d", "a FROM v":
                 expect(query(conn, f"SELECT DISTINCT '-22 hours' = {source}") == [(True,)], f"{source} in the style {style}")
+            expect(query(conn, "SELECT DISTINCT '-26 hours' = own FROM l") == [(True,)], f"the new column in the style {style}")
         query(conn, "REFRESH MATERIALIZED VIEW m")
         expect(query(conn, "SELECT a = '-22 hours' AND a = list[1] FROM m") == [(True,)], "the definition of the materialized view")
 
