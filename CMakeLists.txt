@@ -1,4 +1,4 @@
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(sherd VERSION 1.0.0 LANGUAGES C CXX)
 set(SHERD_VERSION ${PROJECT_VERSION}-rc.1)
 

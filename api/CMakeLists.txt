@@ -37,14 +37,10 @@ add_custom_command(
   COMMAND ${PROTOC} --descriptor_set_out=${PROTO_OUT}/descriptor_set.pb --include_imports
           -I ${PROTO_ROOT} ${PROTO_FILES}
   DEPENDS ${PROTO_FILES} VERBATIM COMMENT "protoc: descriptor set")
-add_custom_command(
-  OUTPUT ${PROTO_OUT}/descriptor_set.c
-  COMMAND ${CMAKE_COMMAND} -DINPUT=${PROTO_OUT}/descriptor_set.pb -DOUTPUT=${PROTO_OUT}/descriptor_set.c
-          -DNAME=api_descriptor_set -P ${CMAKE_CURRENT_SOURCE_DIR}/../cmake/embed.cmake
-  DEPENDS ${PROTO_OUT}/descriptor_set.pb ${CMAKE_CURRENT_SOURCE_DIR}/../cmake/embed.cmake VERBATIM)
+set_source_files_properties(grpc_reflection.c PROPERTIES COMPILE_OPTIONS --embed-dir=${PROTO_OUT})
 
 # Generated code has its own warning set: none of sherd_flags but the sanitizers matters to it.
-add_library(sherd_api_proto STATIC ${PROTO_SOURCES} ${PROTO_HEADERS} ${PROTO_OUT}/descriptor_set.c)
+add_library(sherd_api_proto STATIC ${PROTO_SOURCES} ${PROTO_HEADERS} ${PROTO_OUT}/descriptor_set.pb)
 add_library(sherd::api_proto ALIAS sherd_api_proto)
 target_compile_options(sherd_api_proto PRIVATE -w)
 target_include_directories(sherd_api_proto SYSTEM PUBLIC ${PROTO_OUT})

@@ -14,8 +14,9 @@
 
 #include <string.h>
 
-extern const unsigned char api_descriptor_set[];
-extern const unsigned long api_descriptor_set_size;
+static const unsigned char api_descriptor_set[] = {
+#embed <descriptor_set.pb>
+};
 
 #define SYMBOL_DEPTH_MAX 8
 
@@ -143,7 +144,7 @@ static bool find_file(bool (*match)(struct slice file, struct slice name), const
 {
     struct reader r;
     struct slice file;
-    reader_init(&r, slice_make(api_descriptor_set, api_descriptor_set_size));
+    reader_init(&r, slice_make(api_descriptor_set, sizeof(api_descriptor_set)));
     while (next_bytes(&r, &file) == 1) {
         if (match(file, slice_str(name))) {
             *out = file;

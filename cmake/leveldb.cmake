@@ -27,6 +27,7 @@ target_link_libraries(sherd_ext_leveldb INTERFACE ${SNAPPY_LIBRARY})
 add_library(sherd_leveldb OBJECT ${LEVELDB_TREE}/all.cc)
 target_link_libraries(sherd_leveldb PRIVATE sherd_ext_leveldb)
 target_include_directories(sherd_leveldb PRIVATE ${recipe} ${CMAKE_SOURCE_DIR}/base ${CMAKE_SOURCE_DIR}/base/store ${CMAKE_SOURCE_DIR}/base/include)
-target_compile_definitions(sherd_leveldb PRIVATE HAVE_CRC32C=1 HAVE_SNAPPY=1 HAVE_FDATASYNC=1 HAVE_O_CLOEXEC=1 HAVE_FULLFSYNC=0)
+target_compile_definitions(sherd_leveldb PRIVATE HAVE_CRC32C=1 HAVE_SNAPPY=1 HAVE_FDATASYNC=1 HAVE_O_CLOEXEC=1 HAVE_FULLFSYNC=0
+  _GLIBCXX_ASSERTIONS)
 target_compile_options(sherd_leveldb PRIVATE -O2 -g1 -fno-exceptions -fstack-protector-strong -fstack-clash-protection
-  ${SHERD_BRANCH_PROTECTION} "$<IF:$<STREQUAL:${SHERD_SANITIZE},thread>,-fsanitize=thread,-D_FORTIFY_SOURCE=2>")
+  ${SHERD_BRANCH_PROTECTION} "$<IF:$<STREQUAL:${SHERD_SANITIZE},thread>,-fsanitize=thread,-D_FORTIFY_SOURCE=3>")

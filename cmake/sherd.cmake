@@ -1,7 +1,18 @@
 # Build rules of sherd: warning set, hardening, sanitizers, and the functions that declare targets.
-# There are no global flags; every target of ours links sherd_flags PRIVATE.
+# Every target of ours links sherd_flags PRIVATE. Only what decides stored bytes is a global flag.
 
-include(CheckCCompilerFlag)
+# scripts/check-tools.sh says the same before anything is installed. clang is for the presets fuzz and coverage.
+set(oldest_GNU 16)
+set(oldest_Clang 22)
+foreach(language C CXX)
+  set(id ${CMAKE_${language}_COMPILER_ID})
+  if(NOT CMAKE_${language}_COMPILER_VERSION VERSION_GREATER_EQUAL "${oldest_${id}}" OR NOT oldest_${id})
+    message(FATAL_ERROR "sherd needs GCC ${oldest_GNU} or later, but ${CMAKE_${language}_COMPILER} is version "
+      "${CMAKE_${language}_COMPILER_VERSION}. Put a newer gcc and g++ first in PATH, or name them in CC and CXX. "
+      "Then delete ${CMAKE_BINARY_DIR}, which remembers its compiler.")
+  endif()
+endforeach()
+
 include(CheckLinkerFlag)
 find_package(PkgConfig REQUIRED)
 find_package(Threads REQUIRED)
@@ -14,11 +25,13 @@ option(SHERD_COVERAGE "count the lines that run, for scripts/coverage.py (needs 
 option(SHERD_COUNT_BLOCKS "count basic blocks, for the cost model; only scale_sim links then" OFF)
 set(SHERD_SANITIZE "" CACHE STRING "address | thread | empty")
 
-set(CMAKE_C_STANDARD 11)
+set(CMAKE_C_STANDARD 23)
 set(CMAKE_C_STANDARD_REQUIRED ON)
 set(CMAKE_C_EXTENSIONS ON) # _GNU_SOURCE interfaces of glibc
 set(CMAKE_C_VISIBILITY_PRESET hidden)
-set(CMAKE_CXX_STANDARD 17) # LevelDB and its wrapper in base/
+set(CMAKE_CXX_STANDARD 23) # LevelDB and its wrapper in base/
+set(CMAKE_CXX_STANDARD_REQUIRED ON)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
 set(CMAKE_CXX_VISIBILITY_PRESET hidden)
 set(CMAKE_CXX_LINKER_PREFERENCE_PROPAGATES OFF)
 set(CMAKE_POSITION_INDEPENDENT_CODE ON)
@@ -64,19 +77,23 @@ else()
   endif()
 endif()
 
+# An initializer clears the whole object, also its padding and the rest of a union. Without this, GCC clears only the first member
+# of a union for {0}. It applies to the libraries that are compiled here too, which were written for the older rule. clang always does it.
+add_compile_options($<$<C_COMPILER_ID:GNU>:-fzero-init-padding-bits=all>)
+
 add_library(sherd_flags INTERFACE)
-target_compile_definitions(sherd_flags INTERFACE _GNU_SOURCE)
+target_compile_definitions(sherd_flags INTERFACE _GNU_SOURCE $<$<COMPILE_LANGUAGE:CXX>:_GLIBCXX_ASSERTIONS>)
 target_compile_options(sherd_flags INTERFACE
   -Wall -Wextra -Wshadow -Wconversion -Wno-sign-conversion
   $<$<COMPILE_LANGUAGE:C>:-Wstrict-prototypes -Wmissing-prototypes>
   -Wvla -Wformat=2 -Wimplicit-fallthrough -Wundef -Wpointer-arith
-  -Wcast-align -Wwrite-strings -fno-omit-frame-pointer -fno-strict-aliasing)
+  -Wcast-align -Wwrite-strings -fno-omit-frame-pointer -fno-strict-aliasing
+  -fstrict-flex-arrays=3 $<$<C_COMPILER_ID:GNU>:-Wtrampolines -Wbidi-chars=any>)
 # GCC 12 moves the two words of a slice or a datum as one vector, which stalls when they were just stored apart.
 target_compile_options(sherd_flags INTERFACE $<$<C_COMPILER_ID:GNU>:-fno-tree-slp-vectorize>)
 # For files that put a local variable on a list. GCC does not see that it is taken off again.
 set(SHERD_LISTS_ON_STACK $<$<C_COMPILER_ID:GNU>:-Wno-dangling-pointer>)
-# The code is kept free of the warnings of Debian 12's compilers. Those that a newer GCC adds are shown, but do not stop the build.
-if(SHERD_WERROR AND NOT (CMAKE_C_COMPILER_ID STREQUAL "GNU" AND CMAKE_C_COMPILER_VERSION VERSION_GREATER_EQUAL 13))
+if(SHERD_WERROR)
   target_compile_options(sherd_flags INTERFACE -Werror)
 endif()
 if(SHERD_SANITIZE STREQUAL "address")
@@ -91,7 +108,7 @@ elseif(SHERD_SANITIZE STREQUAL "thread")
 else()
   target_compile_options(sherd_flags INTERFACE
     -fstack-protector-strong -fstack-clash-protection ${SHERD_BRANCH_PROTECTION}
-    $<$<CONFIG:Release,RelWithDebInfo>:-U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2>)
+    $<$<CONFIG:Release,RelWithDebInfo>:-U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=3>)
   target_link_options(sherd_flags INTERFACE -Wl,-z,relro,-z,now,-z,noexecstack)
 endif()
 # A small statement runs through hundreds of short functions, and inlining across files makes it a tenth cheaper. The objects also

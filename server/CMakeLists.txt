@@ -32,6 +32,6 @@ if(NOT SHERD_SANITIZE)
 endif()
 
 include(console/assets.cmake)
-target_sources(sherd_server PRIVATE ${CONSOLE_ASSET_SOURCES} console/calls.c console/cluster_view.c console/console.c
+target_sources(sherd_server PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/console_assets.c console/calls.c console/cluster_view.c console/console.c
   console/gateway.c console/last_known.c console/recorder.c console/report.c console/ring_file.c console/timelines.c)
 set_source_files_properties(console/console.c PROPERTIES COMPILE_OPTIONS "${SHERD_LISTS_ON_STACK}")

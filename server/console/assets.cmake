@@ -1,4 +1,4 @@
-# Embeds the console's files. Sets CONSOLE_ASSET_SOURCES to the C files that define console_assets (assets.h).
+# Embeds the console's files. Writes console_assets.c, which defines console_assets (assets.h).
 find_file(CHART_JS chart.min.js PATHS /usr/share/javascript/chart.js DOC "Chart.js 3, from the package libjs-chart.js")
 if(NOT CHART_JS)
   message(FATAL_ERROR "Chart.js is missing: run scripts/install-packages.sh, or name chart.min.js in -DCHART_JS")
@@ -10,20 +10,16 @@ set(pages operating/*.md using/*.md reference/monitoring.md reference/sql/README
 list(TRANSFORM pages PREPEND ${CMAKE_SOURCE_DIR}/docs/)
 file(GLOB pages CONFIGURE_DEPENDS ${pages})
 
-set(declarations "#include \"console/assets.h\"\n")
+set(arrays "")
 set(rows "")
 foreach(path IN LISTS web pages CHART_JS)
   get_filename_component(name ${path} NAME)
   if(path IN_LIST pages)
     file(RELATIVE_PATH name ${CMAKE_SOURCE_DIR} ${path})
   endif()
-  string(MAKE_C_IDENTIFIER console_asset_${name} symbol)
-  set(source ${CMAKE_CURRENT_BINARY_DIR}/assets/${symbol}.c)
-  add_custom_command(OUTPUT ${source} VERBATIM DEPENDS ${path} ${CMAKE_SOURCE_DIR}/cmake/embed.cmake
-    COMMAND ${CMAKE_COMMAND} -DINPUT=${path} -DOUTPUT=${source} -DNAME=${symbol} -P ${CMAKE_SOURCE_DIR}/cmake/embed.cmake)
-  list(APPEND CONSOLE_ASSET_SOURCES ${source})
-  string(APPEND declarations "extern const unsigned char ${symbol}[];\nextern const unsigned long ${symbol}_size;\n")
-  string(APPEND rows "    {\"${name}\", ${symbol}, &${symbol}_size},\n")
+  string(MAKE_C_IDENTIFIER asset_${name} array)
+  string(APPEND arrays "static const unsigned char ${array}[] = {\n#embed \"${path}\"\n};\n")
+  string(APPEND rows "    {\"${name}\", ${array}, sizeof(${array})},\n")
 endforeach()
-file(CONFIGURE OUTPUT assets/table.c CONTENT "${declarations}const struct console_asset console_assets[] = {\n${rows}    {0, 0, 0}};\n")
-list(APPEND CONSOLE_ASSET_SOURCES ${CMAKE_CURRENT_BINARY_DIR}/assets/table.c)
+file(CONFIGURE OUTPUT console_assets.c CONTENT
+  "#include \"console/assets.h\"\n${arrays}const struct console_asset console_assets[] = {\n${rows}    {}};\n")

@@ -2,10 +2,12 @@
 #ifndef SERVER_CONSOLE_ASSETS_H
 #define SERVER_CONSOLE_ASSETS_H
 
+#include <stddef.h>
+
 struct console_asset {
     const char *name; /* NULL ends the list */
     const unsigned char *data;
-    const unsigned long *size;
+    size_t size;
 };
 
 extern const struct console_asset console_assets[];

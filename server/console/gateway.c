@@ -217,7 +217,7 @@ static enum MHD_Result serve_asset(struct MHD_Connection *c, const char *name)
     for (const struct console_asset *a = console_assets; a->name != NULL; a++) {
         for (size_t i = 0; strcmp(a->name, name) == 0 && i < sizeof(types) / sizeof(*types); i++) {
             if (strcmp(strrchr(a->name, '.'), types[i][0]) == 0) {
-                return respond(c, MHD_HTTP_OK, types[i][1], slice_make(a->data, *a->size));
+                return respond(c, MHD_HTTP_OK, types[i][1], slice_make(a->data, a->size));
             }
         }
     }

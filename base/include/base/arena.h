@@ -37,7 +37,7 @@ struct buf;
 /* Copies the bytes of the buffer, and clears it. */
 struct slice arena_drain(struct arena *a, struct buf *b);
 /* Grows (or moves) the newest allocation; old_size as given then. */
-void *arena_grow(struct arena *a, void *p, size_t old_size, size_t new_size);
+[[nodiscard]] void *arena_grow(struct arena *a, void *p, size_t old_size, size_t new_size);
 
 /* Refuses with LIMIT 53200 when `size` more bytes would pass the budget or the account's limit. */
 struct status *arena_reserve(struct arena *a, size_t size) STATUS_MUST_CHECK;

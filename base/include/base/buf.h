@@ -28,7 +28,7 @@ static inline struct slice buf_slice(const struct buf *b)
     return slice_make(b->data, b->len);
 }
 /* Hands the memory to the caller (mem_free) and leaves the buffer empty. */
-uint8_t *buf_take(struct buf *b, size_t *out_len);
+[[nodiscard]] uint8_t *buf_take(struct buf *b, size_t *out_len);
 
 static inline uint16_t get_u16(const uint8_t *p)
 {

@@ -12,12 +12,12 @@
 #include <stddef.h>
 #include <stdint.h>
 
-void *mem_alloc(size_t size);  /* not zeroed */
-void *mem_zalloc(size_t size); /* zeroed */
-void *mem_realloc(void *p, size_t size);
-char *mem_strdup(const char *s);
-char *mem_strndup(const void *s, size_t len); /* adds a NUL */
-char *mem_printf(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
+[[nodiscard]] void *mem_alloc(size_t size);  /* not zeroed */
+[[nodiscard]] void *mem_zalloc(size_t size); /* zeroed */
+[[nodiscard]] void *mem_realloc(void *p, size_t size);
+[[nodiscard]] char *mem_strdup(const char *s);
+[[nodiscard]] char *mem_strndup(const void *s, size_t len); /* adds a NUL */
+[[nodiscard]] char *mem_printf(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
 void mem_free(void *p); /* NULL is fine */
 /* Counts what a library got from malloc(), so that mem_free() fits it. Returns p. */
 void *mem_adopt(void *p);

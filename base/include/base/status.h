@@ -69,8 +69,8 @@ struct status {
 #define STATUS_MUST_CHECK __attribute__((warn_unused_result))
 
 /* Never NULL. sqlstate may be NULL: the code's default. */
-struct status *status_make(const char *file, int line, enum status_code code, const char *sqlstate,
-                           const char *fmt, ...)
+[[nodiscard]] struct status *status_make(const char *file, int line, enum status_code code,
+                                         const char *sqlstate, const char *fmt, ...)
     __attribute__((format(printf, 5, 6), returns_nonnull));
 #define status_new(code, ...) status_make(__FILE__, __LINE__, STATUS_##code, NULL, __VA_ARGS__)
 #define status_sql(code, sqlstate, ...)                                                            \
@@ -78,25 +78,26 @@ struct status *status_make(const char *file, int line, enum status_code code, co
 
 /* Each returns st, for chaining: return status_hint(status_new(...), "..."). They do nothing to a
  * static status (they copy it first and return the copy). */
-struct status *status_detail(struct status *st, const char *fmt, ...)
+[[nodiscard]] struct status *status_detail(struct status *st, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));
-struct status *status_hint(struct status *st, const char *fmt, ...)
+[[nodiscard]] struct status *status_hint(struct status *st, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));
-struct status *status_context(struct status *st, const char *fmt, ...)
+[[nodiscard]] struct status *status_context(struct status *st, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));
 /* Appends a line to the context. Code that runs other code adds its line while the error passes. */
-struct status *status_add_context(struct status *st, const char *fmt, ...)
+[[nodiscard]] struct status *status_add_context(struct status *st, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));
-struct status *status_at(struct status *st, int position);
-struct status *status_routine(struct status *st, const char *routine); /* borrowed for ever */
-struct status *status_about(struct status *st, const char *table, const char *column,
-                            const char *constraint);
+[[nodiscard]] struct status *status_at(struct status *st, int position);
+[[nodiscard]] struct status *status_routine(struct status *st,
+                                            const char *routine); /* borrowed for ever */
+[[nodiscard]] struct status *status_about(struct status *st, const char *table, const char *column,
+                                          const char *constraint);
 
 /* Prefixes "what: " to the message; the code stays. NULL stays NULL. */
-struct status *status_wrap(struct status *st, const char *fmt, ...)
+[[nodiscard]] struct status *status_wrap(struct status *st, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));
 
-struct status *status_copy(const struct status *st);
+[[nodiscard]] struct status *status_copy(const struct status *st);
 void status_free(struct status *st); /* NULL is fine */
 
 static inline bool status_is(const struct status *st, enum status_code code)
