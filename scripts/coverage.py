@@ -18,13 +18,15 @@ Counter = tuple[str, int]  # A function, and the number of a counter in it.
 
 def merge(tests: list[str], output: str, *options: str) -> None:
     inputs = "".join(f"{path}\n" for test in tests for path in (PROFILES / test).iterdir())
-    subprocess.run(["llvm-profdata", "merge", "--sparse", *options, "--input-files=-", "-o", output], input=inputs, text=True, check=True)
+    subprocess.run(["llvm-profdata-22", "merge", "--sparse", *options, "--input-files=-", "-o", output], input=inputs, text=True,
+                   check=True)
 
 
 def print_lines(tests: list[str]) -> None:
     with tempfile.NamedTemporaryFile() as merged:
         merge(tests, merged.name)
-        report = subprocess.run(["llvm-cov", "report", f"--instr-profile={merged.name}", f"--ignore-filename-regex=^({BUILD.parent}|/usr)/",
+        report = subprocess.run(["llvm-cov-22", "report", f"--instr-profile={merged.name}",
+                                 f"--ignore-filename-regex=^({BUILD.parent}|/usr)/",
                                  BUILD / "bin/sherdd", "--object", BUILD / "bin/sherd"], capture_output=True, text=True, check=True)
     lines, missed = map(int, report.stdout.splitlines()[-1].split()[7:9])
     print(f"{len(tests)} tests ran {lines - missed} of {lines} lines, {100 - 100 * missed / lines:.2f} %")

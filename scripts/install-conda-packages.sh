@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Installs the programs that the tests take from conda-forge, each set in a folder of its own that every user can read.
 # Does nothing when all are there. Without micromamba it only says so: the tests that need them are then skipped.
-# Needs root, or a user with sudo. install-packages.sh --tests calls it, and passes on --apps, which adds Node.js.
+# Needs root, or a user with sudo. install-packages.sh --tests calls it.
 set -euo pipefail
 
 root=/usr/local/lib/sherd-tests # also in test/integration/conda.py
@@ -35,6 +35,3 @@ environment pgvector postgresql=18.6 pgvector=0.8.1
 environment python django=6.0.3 sqlalchemy=2.1.4 alembic=1.18.4 psycopg=3.3.3 psycopg2=2.9.11 pgvector-python=0.4.2
 environment containers kubernetes-helm=4.2.0 docker-compose=5.5.1
 environment glibc sysroot_linux-64=2.34
-if [[ " $* " == *" --apps "* ]]; then
-    environment node nodejs=22.22.3
-fi

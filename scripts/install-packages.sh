@@ -20,10 +20,10 @@ tests=(ansible-core haproxy iproute2 nftables python3-asyncpg python3-cryptograp
        python3-sqlalchemy python3-alembic python3-django libpostgresql-jdbc-java patchelf chromium fonts-dejavu-core
        gdal-bin python3-geoalchemy2 protobuf-compiler-grpc valgrind python3-pip python3-pytest)
 apps=(ruby-activerecord ruby-pg php-cli php-intl php-mbstring php-pgsql php-xml odbc-postgresql libodbc2)
-lint=(clang-format clang-tidy cppcheck flake8 mypy shellcheck ansible-lint)
+lint=(clang-format-22 clang-tidy-22 cppcheck flake8 mypy shellcheck ansible-lint)
 package=(patchelf)
 command -v npm >/dev/null || { lint+=(npm); package+=(npm); } # A Node.js from elsewhere brings its own.
-fuzz=(clang llvm)
+fuzz=(clang-22 llvm-22 libclang-rt-22-dev)
 upgrades=()
 arm64=(g++-aarch64-linux-gnu qemu-user-static)
 chaos=(e2fsprogs util-linux)
@@ -37,12 +37,10 @@ if grep -qx VERSION_CODENAME=bookworm /etc/os-release; then
     tests+=(postgresql-client-15 postgresql-contrib postgresql-15 postgresql-15-wal2json postgresql-15-postgis-3
             openjdk-17-jdk-headless)
     apps+=(libevent-2.1-7 libc-ares2 pgcopydb)
-    fuzz+=(libclang-rt-14-dev)
 else
     tests+=(postgresql-common libpq5 libxml2 libxslt1.1 libsasl2-2 libreadline8t64 locales default-jdk-headless
             libjson-c5 libtiff6 libcurl3t64-gnutls)
     apps+=(libevent-2.1-7t64 libcares2)
-    fuzz+=(libclang-rt-dev)
 fi
 
 want=("${build[@]}")
@@ -64,7 +62,7 @@ for arg in "$@"; do
 done
 
 if [[ " $* " == *" --tests "* ]]; then
-    "$(dirname "$0")/install-conda-packages.sh" "$@"
+    "$(dirname "$0")/install-conda-packages.sh"
 fi
 
 missing=()

@@ -1,8 +1,8 @@
 """The programs that the tests take from conda-forge. `scripts/install-packages.sh --tests` installs them if micromamba is there.
 
 Each environment is a folder under ROOT: postgresql-17, postgresql-18, pgvector (PostgreSQL 18 with that extension), python (the
-current Django, SQLAlchemy, Alembic, psycopg and pgvector's client library), glibc (the C library of AlmaLinux 9), and
-node, which only `--apps` installs.
+current Django, SQLAlchemy, Alembic, psycopg and pgvector's client library), containers (helm and docker-compose), and
+glibc (the C library of AlmaLinux 9).
 """
 import os
 import sys
