@@ -152,7 +152,9 @@ void replay_deinit(struct session *s)
 /* Whether random() or setseed() was called since the last step, as in the arguments of EXECUTE. */
 static bool has_random_moved(const struct session *s)
 {
-    return memcmp(&s->random, &s->replay.random, sizeof(s->random)) != 0;
+    const struct sql_random *now = &s->random, *was = &s->replay.random;
+    return now->state[0] != was->state[0] || now->state[1] != was->state[1] ||
+           now->is_seeded != was->is_seeded;
 }
 
 static struct replay_step *add_step(struct session *s, enum replay_kind kind)
