@@ -18,6 +18,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "base/memory/padding.h"
 #include "base/metrics.h"
 #include "keys.h"
 #include "metadata/advisory_client.h"
@@ -41,6 +42,7 @@ struct name { /* hashed as bytes: no padding */
     uint32_t database;
     uint32_t is_pair;
 };
+STATIC_ASSERT_NO_PADDING(struct name, key, database, is_pair);
 
 struct lock {
     struct name name;

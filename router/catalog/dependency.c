@@ -14,6 +14,7 @@
 #include "row_ttl.h"
 #include "table.h"
 
+#include "base/memory/padding.h"
 #include "base/scoped.h"
 #include "base/turn.h"
 
@@ -88,6 +89,7 @@ static void see_use(void *ctx, struct object_ref object)
     if (!is_wanted(u->w, object.id)) {
         return;
     }
+    STATIC_ASSERT_NO_PADDING(struct object_ref, class, id, part);
     for (size_t at = 0; at < u->seen.len; at += sizeof(object)) {
         if (memcmp(u->seen.data + at, &object, sizeof(object)) == 0) {
             return;

@@ -8,6 +8,7 @@
 #include "analyze/expr/record.h"
 #include "analyze/expr/row_address.h"
 #include "base/mem.h"
+#include "base/memory/padding.h"
 #include "catalog/acl.h"
 #include "plan/simplify.h"
 #include "router/trigger.h"
@@ -40,6 +41,9 @@ void pl_context_of(const struct plan_env *env, struct pl_context *out)
         .npath = (uint32_t)env->search_path_count};
     memcpy(out->path, env->search_path, sizeof(*out->path) * out->npath);
 }
+
+STATIC_ASSERT_NO_PADDING(struct pl_context, io_key, old_snapshot, controls_key, table_version,
+                         trigger, role, flags, npath, path);
 
 uint64_t pl_stamp(struct pl_program *p, const struct pl_context *context, uint64_t revision)
 {

@@ -8,6 +8,7 @@
 
 #include "base/log.h"
 #include "base/mem.h"
+#include "base/memory/padding.h"
 #include "base/scoped.h"
 #include "router_shared.h"
 
@@ -203,6 +204,10 @@ static void hear_from_loop(struct router *r, void *data)
         note_unsaved(s, learned_merge(&s->learned, data, false));
     }
 }
+
+STATIC_ASSERT_NO_PADDING(struct lesson_key, shape, table_id);
+STATIC_ASSERT_NO_PADDING(struct lesson_facts, key, followers, patience_ms, written_followers, mode,
+                         gates, is_gated, has_written, may_insert, has_read, has_failed, unused);
 
 void lesson_store_publish(struct lesson_store *s, struct lesson *x,
                           const struct lesson_facts *before)
