@@ -216,6 +216,58 @@ static void batches_of_keys_are_sorted_stably(void **state)
     }
 }
 
+union narrow_first {
+    uint8_t narrow;
+    uint64_t wide[4];
+};
+
+struct padded {
+    uint8_t first;
+    uint64_t second;
+    uint8_t third;
+};
+
+[[gnu::noinline]] static void dirty_the_stack(void)
+{
+    volatile uint8_t bytes[1024];
+    for (size_t i = 0; i < sizeof(bytes); i++) {
+        bytes[i] = 0xa5;
+    }
+}
+
+static bool is_zero(const void *object, size_t size)
+{
+    const volatile uint8_t *bytes = object;
+    uint8_t bits = 0;
+    for (size_t i = 0; i < size; i++) {
+        bits |= bytes[i];
+    }
+    return bits == 0;
+}
+
+[[gnu::noinline]] static bool is_union_cleared(void)
+{
+    union narrow_first u = {0};
+    return is_zero(&u, sizeof(u));
+}
+
+/* GCC clears the whole struct if a field is left out, so this initializer names them all. */
+[[gnu::noinline]] static bool is_padding_cleared(void)
+{
+    struct padded s = {0, 0, 0};
+    return is_zero(&s, sizeof(s));
+}
+
+/* Fails if GCC compiles without -fzero-init-padding-bits=all. */
+static void initializers_clear_whole_unions_and_padding(void **state)
+{
+    (void)state;
+    dirty_the_stack();
+    assert_true(is_union_cleared());
+    dirty_the_stack();
+    assert_true(is_padding_cleared());
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -228,6 +280,7 @@ int main(void)
         cmocka_unit_test(short_and_long_slices_are_copied_and_matched),
         cmocka_unit_test(slices_order_bytewise_and_short_first),
         cmocka_unit_test(batches_of_keys_are_sorted_stably),
+        cmocka_unit_test(initializers_clear_whole_unions_and_padding),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
