@@ -349,6 +349,8 @@ def header_facts(text):
         facts += re.findall(r"(SHERD_\w+)", body)
     for name, body in re.findall(r"^struct (\w+) \{(.*?)^\};", text, re.S | re.M):
         for field in body.split(";")[:-1]:
+            if ":" in field:  # an unnamed bit-field, which reserves padding
+                continue
             pointer = re.search(r"\(\*(\w+)\)", field)
             word = pointer.group(1) if pointer else re.findall(r"\w+", field)[-1]
             facts += [f"offsetof(struct {name}, {word})", f"sizeof(((struct {name} *)0)->{word})"]
