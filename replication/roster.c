@@ -9,6 +9,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 
+#include <stdckdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -28,11 +29,9 @@ static bool parse_u64(const char **pos, uint64_t *out)
         return false;
     }
     for (; *p >= '0' && *p <= '9'; p++) {
-        uint64_t digit = (uint64_t)(*p - '0');
-        if (v > (UINT64_MAX - digit) / 10) {
+        if (ckd_mul(&v, v, 10) || ckd_add(&v, v, *p - '0')) {
             return false;
         }
-        v = v * 10 + digit;
     }
     *pos = p;
     *out = v;

@@ -35,6 +35,7 @@
 #include <poll.h>
 #include <signal.h>
 #include <spawn.h>
+#include <stdckdint.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
@@ -176,10 +177,12 @@ static bool take_number(const char **text, const char *word, uint64_t max, uint6
     p += len + strspn(p + len, " ");
     uint64_t v = 0;
     const char *digits = p;
-    while (*p >= '0' && *p <= '9' && v <= max / 10) {
-        v = v * 10 + (uint64_t)(*p++ - '0');
+    for (; *p >= '0' && *p <= '9'; p++) {
+        if (ckd_mul(&v, v, 10) || ckd_add(&v, v, *p - '0')) {
+            return false;
+        }
     }
-    if (p == digits || (*p >= '0' && *p <= '9') || v > max) {
+    if (p == digits || v > max) {
         return false;
     }
     *text = p;
