@@ -37,7 +37,7 @@ struct scan {
     bool is_exact;    /* FX */
     bool is_standard; /* literals must match, and neither text nor picture may be left over */
     const struct picture *pic;
-    const struct step *step;
+    struct step step;
     struct scanned f;
 };
 
@@ -61,7 +61,7 @@ static void skip_spaces(struct scan *s)
 static struct status *bad_value(const struct scan *s, const char *value, size_t len)
 {
     return status_sql(INVALID, "22007", "invalid value \"%.*s\" for \"%.*s\"", (int)len, value,
-                      (int)s->step->text.len, (const char *)s->step->text.data);
+                      (int)s->step.text.len, (const char *)s->step.text.data);
 }
 
 static struct status *set_field(const struct scan *s, int *field, int value)
@@ -70,7 +70,7 @@ static struct status *set_field(const struct scan *s, int *field, int value)
         return status_detail(
             status_sql(INVALID, "22007",
                        "conflicting values for \"%.*s\" field in formatting string",
-                       (int)s->step->text.len, (const char *)s->step->text.data),
+                       (int)s->step.text.len, (const char *)s->step.text.data),
             "This value contradicts a previous setting for the same field type.");
     }
     *field = value;
@@ -82,7 +82,7 @@ static bool ends_by_itself(const struct scan *s)
 {
     struct picture ahead = *s->pic;
     struct step next;
-    if (s->step->ordinal != 0 || !next_step(&ahead, &next)) {
+    if (s->step.ordinal != 0 || !next_step(&ahead, &next)) {
         return true;
     }
     return next.kind == STEP_PATTERN ? !next.is_digit : !is_digit(next.text.data[0]);
@@ -110,14 +110,14 @@ static struct status *take_int(struct scan *s, size_t width, int *field, int *ou
     char *end;
     errno = 0;
     long v;
-    if (s->step->fill_mode || ends_by_itself(s)) {
+    if (s->step.fill_mode || ends_by_itself(s)) {
         v = strtol(start, &end, 10);
         s->p = end;
     } else {
         if (left < width) {
             return needs_width(status_sql(INVALID, "22007",
                                           "source string too short for \"%.*s\" formatting field",
-                                          (int)s->step->text.len, (const char *)s->step->text.data),
+                                          (int)s->step.text.len, (const char *)s->step.text.data),
                                width, left, "remain");
         }
         v = strtol(copy, &end, 10);
@@ -133,7 +133,7 @@ static struct status *take_int(struct scan *s, size_t width, int *field, int *ou
     if (errno == ERANGE || v < INT_MIN || v > INT_MAX) {
         return status_detail(status_sql(INVALID, "22008",
                                         "value for \"%.*s\" in source string is out of range",
-                                        (int)s->step->text.len, (const char *)s->step->text.data),
+                                        (int)s->step.text.len, (const char *)s->step.text.data),
                              "Value must be in the range %d to %d.", INT_MIN, INT_MAX);
     }
     if (out_len != NULL) {
@@ -145,7 +145,7 @@ static struct status *take_int(struct scan *s, size_t width, int *field, int *ou
 /* As wide as the pattern's name. */
 static struct status *take(struct scan *s, int *field)
 {
-    return take_int(s, s->step->text.len, field, NULL);
+    return take_int(s, s->step.text.len, field, NULL);
 }
 
 /* The first of the words that the text begins with; len: of that many characters, 0: of all. */
@@ -173,7 +173,7 @@ static struct status *take_fraction(struct scan *s, int width, int *field)
 {
     int len;
     TRY(take_int(s, (size_t)width, field, &len));
-    int digits = s->step->pattern == P_MS ? 3 : 6;
+    int digits = s->step.pattern == P_MS ? 3 : 6;
     for (; len < digits; len++) {
         *field *= 10;
     }
@@ -183,7 +183,7 @@ static struct status *take_fraction(struct scan *s, int width, int *field)
 /* One or two digits, or three, mean the year that is nearest to 2020. */
 static struct status *take_year(struct scan *s)
 {
-    int len, digits = (int)s->step->text.len, *year = &s->f.year;
+    int len, digits = (int)s->step.text.len, *year = &s->f.year;
     TRY(take_int(s, (size_t)digits, year, &len));
     if (digits < 4 && len < 4) {
         *year += *year < 70     ? 2000
@@ -254,7 +254,7 @@ static struct status *take_time_field(struct scan *s)
 {
     static const char *const am[] = {"am", "pm"}, *const a_m[] = {"a.m.", "p.m."};
     struct scanned *f = &s->f;
-    enum pattern p = s->step->pattern;
+    enum pattern p = s->step.pattern;
     int v;
     switch (p) {
     case P_HH24:
@@ -274,7 +274,7 @@ static struct status *take_time_field(struct scan *s)
     case P_US:
         return take_fraction(s, 6, &f->usec);
     case P_FF:
-        f->precision = s->step->text.data[2] - '0';
+        f->precision = s->step.text.data[2] - '0';
         return take_fraction(s, f->precision, &f->usec);
     case P_AM:
     case P_PM:
@@ -284,7 +284,7 @@ static struct status *take_time_field(struct scan *s)
     case P_P_M:
     case P_A_M_LOWER:
     case P_P_M_LOWER: {
-        bool with_points = memchr(s->step->text.data, '.', s->step->text.len) != NULL;
+        bool with_points = memchr(s->step.text.data, '.', s->step.text.len) != NULL;
         TRY(take_word(s, with_points ? a_m : am, 2, 0, &v));
         f->is_12_hour = true;
         return set_field(s, &f->is_pm, v);
@@ -306,7 +306,7 @@ static struct status *take_month_or_day_name(struct scan *s)
     static const char *const roman[] = {"xii", "xi", "x",  "ix",  "viii", "vii",
                                         "vi",  "v",  "iv", "iii", "ii",   "i"};
     int v;
-    switch (s->step->pattern) {
+    switch (s->step.pattern) {
     case P_MONTH_UPPER:
     case P_MONTH:
     case P_MONTH_LOWER:
@@ -340,7 +340,7 @@ static struct status *take_date_field(struct scan *s)
     static const char *const ad[] = {"ad", "bc"}, *const a_d[] = {"a.d.", "b.c."};
     struct scanned *f = &s->f;
     int v;
-    switch (s->step->pattern) {
+    switch (s->step.pattern) {
     case P_BC:
     case P_AD:
     case P_BC_LOWER:
@@ -396,7 +396,7 @@ static struct status *take_date_field(struct scan *s)
 
 static struct status *check_mode(struct scan *s)
 {
-    enum date_mode mode = s->step->mode;
+    enum date_mode mode = s->step.mode;
     if (mode != DATE_ANY && s->f.mode != DATE_ANY && mode != s->f.mode) {
         return status_hint(
             status_sql(INVALID, "22007", "invalid combination of date conventions"),
@@ -416,7 +416,7 @@ static void pass_literal(struct scan *s)
 {
     if (s->is_exact) {
         skip_character(s);
-    } else if (s->step->kind == STEP_CHAR) {
+    } else if (s->step.kind == STEP_CHAR) {
         if (s->skipped > 0) { /* it may belong to the next field */
             s->skipped--;
         } else {
@@ -433,10 +433,10 @@ static void pass_literal(struct scan *s)
 
 static struct status *match_literal(struct scan *s)
 {
-    struct slice want = s->step->text;
+    struct slice want = s->step.text;
     if (strncmp(s->p, (const char *)want.data, want.len) != 0) {
         return status_sql(INVALID, "22007", "unmatched format %s \"%.*s\"",
-                          s->step->kind == STEP_CHAR ? "character" : "separator", (int)want.len,
+                          s->step.kind == STEP_CHAR ? "character" : "separator", (int)want.len,
                           (const char *)want.data);
     }
     return NULL;
@@ -462,26 +462,25 @@ static bool is_of_time(enum pattern pattern)
 
 static struct status *scan_steps(struct scan *s, struct picture *pic)
 {
-    struct step step;
+    struct step *step = &s->step;
     s->pic = pic;
-    s->step = &step;
     struct pace pace = {0};
-    for (bool is_first = true; *s->p != 0 && next_step(pic, &step); is_first = false) {
+    for (bool is_first = true; *s->p != 0 && next_step(pic, step); is_first = false) {
         TRY(pace_add(&pace, STEP_WORK));
-        if (!s->is_exact && step.pattern != P_FX && (step.kind == STEP_PATTERN || is_first)) {
+        if (!s->is_exact && step->pattern != P_FX && (step->kind == STEP_PATTERN || is_first)) {
             skip_spaces(s);
         }
-        if (step.kind != STEP_PATTERN) {
+        if (step->kind != STEP_PATTERN) {
             TRY(s->is_standard ? match_literal(s) : NULL);
             pass_literal(s);
             continue;
         }
         TRY(check_mode(s));
-        if (step.pattern == P_FX) {
+        if (step->pattern == P_FX) {
             s->is_exact = true;
         } else {
-            TRY(is_of_time(step.pattern) ? take_time_field(s) : take_date_field(s));
-            if (step.ordinal != 0 && step.is_digit && step.pattern != P_TZM) { /* "2nd" */
+            TRY(is_of_time(step->pattern) ? take_time_field(s) : take_date_field(s));
+            if (step->ordinal != 0 && step->is_digit && step->pattern != P_TZM) { /* "2nd" */
                 skip_character(s);
                 skip_character(s);
             }
