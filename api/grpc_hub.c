@@ -30,6 +30,7 @@
 #include "grpc_hub.h"
 
 #include "base/check.h"
+#include "base/loop/system_clock.h"
 #include "base/loop_uv.h"
 #include "base/low_latency.h"
 #include "base/mem.h"
@@ -161,11 +162,8 @@ static void thread_rest(struct grpc_hub *h)
 {
     pthread_mutex_lock(&h->lock);
     while (h->is_thread_resting) {
-        struct timespec until; /* The loops have another clock. */
-        clock_gettime(CLOCK_MONOTONIC, &until);
-        uint64_t due_ns = (uint64_t)until.tv_nsec + ms_to_ns(STALL_MS);
-        until.tv_sec += (time_t)(due_ns / 1000000000);
-        until.tv_nsec = (long)(due_ns % 1000000000);
+        /* The loops have another clock. */
+        struct timespec until = monotonic_after_ns(ms_to_ns(STALL_MS));
         h->has_ticked = false;
         (void)pthread_cond_clockwait(&h->resume, &h->lock, CLOCK_MONOTONIC, &until);
         h->is_thread_resting &= h->has_ticked;

@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/fiber.h"
 #include "base/log.h"
+#include "base/loop/system_clock.h"
 #include "base/mem.h"
 #include "base/metrics.h"
 #include "base/thread.h"
@@ -57,19 +58,6 @@ struct audit {
     bool is_hurried, is_stopping;
 };
 
-static uint64_t now_ns(void)
-{
-    struct timespec t;
-    clock_gettime(CLOCK_MONOTONIC, &t);
-    return ((uint64_t)t.tv_sec * NS_PER_S) + (uint64_t)t.tv_nsec;
-}
-
-static struct timespec time_after(uint64_t ns)
-{
-    ns += now_ns();
-    return (struct timespec){.tv_sec = (time_t)(ns / NS_PER_S), .tv_nsec = (long)(ns % NS_PER_S)};
-}
-
 /* ---- the threads ---- */
 
 static void queue_loss(struct audit *a)
@@ -108,9 +96,9 @@ static bool write_lines(struct audit *a, struct slice *lines, bool was_well)
 
 static void rest(struct audit *a, bool is_well)
 {
-    struct timespec until = time_after(PAUSE_NS);
+    struct timespec until = monotonic_after_ns(PAUSE_NS);
     while (!a->is_stopping && !(is_well && a->is_hurried) &&
-           pthread_cond_timedwait(&a->woken, &a->lock, &until) == 0) {
+           pthread_cond_clockwait(&a->woken, &a->lock, CLOCK_MONOTONIC, &until) == 0) {
     }
 }
 
@@ -136,10 +124,10 @@ static uint64_t spool_queue(struct audit *a, struct buf *taken, bool *out_is_who
         a->is_hurried = false;
     }
     pthread_mutex_unlock(&a->lock);
-    uint64_t began_ns = now_ns();
+    uint64_t began_ns = clock_ns(CLOCK_MONOTONIC);
     audit_spool_extend(spool, buf_slice(&fresh));
     *out_is_whole = spool->size == size;
-    bool is_slow = !*out_is_whole || now_ns() - began_ns > COPY_SLOW_NS;
+    bool is_slow = !*out_is_whole || clock_ns(CLOCK_MONOTONIC) - began_ns > COPY_SLOW_NS;
     pthread_mutex_lock(&a->lock);
     pthread_mutex_unlock(&a->spool_lock);
     a->is_spool_slow = fresh.len > 0 ? is_slow : a->is_spool_slow;
@@ -185,7 +173,7 @@ static void *writer_main(void *arg)
             }
             queue_loss(a);
         }
-        a->writing_since_ns = now_ns();
+        a->writing_since_ns = clock_ns(CLOCK_MONOTONIC);
         if (left.len == 0) {
             taken_lines = spool_queue(a, &taken, &is_spooled);
             left = buf_slice(&taken);
@@ -238,13 +226,9 @@ struct audit *audit_create(const char *dir, uint64_t node_id, const struct audit
                                "Audit lines dropped because the queue was full");
     a->m_queued = metric_gauge("sherd_audit_queued_bytes", NULL, "Audit lines not yet on disk");
     recover_queue(a, dir);
-    pthread_condattr_t monotonic;
-    pthread_condattr_init(&monotonic);
-    pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
-    pthread_cond_init(&a->woken, &monotonic);
-    pthread_cond_init(&a->queued, &monotonic);
-    pthread_cond_init(&a->copied, &monotonic);
-    pthread_condattr_destroy(&monotonic);
+    pthread_cond_init(&a->woken, NULL);
+    pthread_cond_init(&a->queued, NULL);
+    pthread_cond_init(&a->copied, NULL);
     pthread_mutex_init(&a->lock, NULL);
     pthread_mutex_init(&a->spool_lock, NULL);
     int error = pthread_create(&a->thread, NULL, writer_main, a);
@@ -383,10 +367,10 @@ void audit_outcome(struct audit *a, const struct status *st, bool with_message)
 /* The loop also serves Raft, so it neither writes the spool itself nor waits long for it. */
 static void await_copy(struct audit *a, uint64_t number)
 {
-    struct timespec until = time_after(COPY_WAIT_NS);
+    struct timespec until = monotonic_after_ns(COPY_WAIT_NS);
     pthread_cond_signal(&a->queued);
     while (a->copied_lines < number && !a->is_spool_slow) {
-        if (pthread_cond_timedwait(&a->copied, &a->lock, &until) != 0) {
+        if (pthread_cond_clockwait(&a->copied, &a->lock, CLOCK_MONOTONIC, &until) != 0) {
             a->is_spool_slow = true;
         }
     }
@@ -447,7 +431,7 @@ bool audit_is_failing(const struct audit *a)
         return false;
     }
     uint64_t since_ns = a->writing_since_ns;
-    return a->is_failing || (since_ns != 0 && now_ns() > since_ns + HANG_NS);
+    return a->is_failing || (since_ns != 0 && clock_ns(CLOCK_MONOTONIC) > since_ns + HANG_NS);
 }
 
 struct status *audit_admit(struct audit *a)

@@ -2,6 +2,7 @@
 #include "base/loops_pause.h"
 
 #include "base/check.h"
+#include "base/loop/system_clock.h"
 #include "base/loops.h"
 #include "base/mem.h"
 #include "loop_internal.h"
@@ -53,10 +54,7 @@ struct loops_pause *loops_pause(struct loop *first, unsigned patience_ms)
     for (unsigned i = 1; i < count; i++) {
         loops_send(first, i, stand_still, p);
     }
-    struct timespec end;
-    clock_gettime(CLOCK_MONOTONIC, &end);
-    long ns = end.tv_nsec + ((long)patience_ms * 1000000);
-    end = (struct timespec){end.tv_sec + (ns / 1000000000), ns % 1000000000};
+    struct timespec end = monotonic_after_ns(ms_to_ns(patience_ms));
     pthread_mutex_lock(&p->lock);
     while (p->standing + 1 < count &&
            pthread_cond_clockwait(&p->changed, &p->lock, CLOCK_MONOTONIC, &end) == 0) {

@@ -4,6 +4,7 @@
  */
 #include "base/loop/stack_dump.h"
 
+#include "base/loop/system_clock.h"
 #include "base/scoped.h"
 #include "fiber_frames.h"
 
@@ -132,16 +133,14 @@ static bool ask(long thread)
 {
     request.stack = (struct frames){0};
     atomic_store(&request.thread, thread);
-    struct timespec until;
-    clock_gettime(CLOCK_REALTIME, &until);
-    until.tv_sec += PATIENCE_S;
+    struct timespec until = monotonic_after_ns(PATIENCE_S * UINT64_C(1000000000));
     if (syscall(SYS_tgkill, getpid(), thread, DUMP_SIGNAL) == 0) {
         int result;
         do {
-            result = sem_timedwait(&request.answered, &until);
+            result = sem_clockwait(&request.answered, CLOCK_MONOTONIC, &until);
         } while (result != 0 && errno == EINTR);
-        if (result == 0) {
-            return true;
+        if (result == 0) { /* The wait below takes it again: ThreadSanitizer knows only that one. */
+            sem_post(&request.answered);
         }
     }
     if (atomic_exchange(&request.thread, 0) != 0) {

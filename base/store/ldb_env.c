@@ -158,7 +158,7 @@ static void count_unflushed(struct ldb_env *e)
 static void wait_until(struct ldb_env *e, uint64_t us)
 {
     struct timespec until = {(time_t)(us / 1000000), (long)(us % 1000000) * 1000};
-    (void)pthread_cond_timedwait(&e->changed, &e->mutex, &until);
+    (void)pthread_cond_clockwait(&e->changed, &e->mutex, CLOCK_MONOTONIC, &until);
 }
 
 /* Whether writers would soon wait, if the memtable is full in time or not. After an error of the
@@ -407,11 +407,7 @@ struct ldb_env *ldb_env_create(const char *dir, const struct ldb_env_options *o)
     (void)work_due(); /* It is reported from the start. */
     pthread_mutex_init(&e->switching, NULL);
     pthread_mutex_init(&e->mutex, NULL);
-    pthread_condattr_t monotonic;
-    pthread_condattr_init(&monotonic);
-    pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
-    pthread_cond_init(&e->changed, &monotonic);
-    pthread_condattr_destroy(&monotonic);
+    pthread_cond_init(&e->changed, NULL);
     sigset_t all, old;
     sigfillset(&all);
     pthread_sigmask(SIG_SETMASK, &all, &old);

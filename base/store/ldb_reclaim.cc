@@ -19,6 +19,7 @@
 extern "C" {
 #include "base/buggify.h"
 #include "base/disk/space.h"
+#include "base/loop/system_clock.h"
 #include "ldb_batch.h"
 #include "ldb_env.h"
 #include "ldb_key.h"
@@ -43,6 +44,18 @@ static std::vector<FileMetaData *> files_of_level(Version *version, int level)
 }
 
 /* ---- the reclaimer ---- */
+
+/* The standard's own function uses the wall clock in a libstdc++ that was built for an old glibc.
+ * It would then wait for an hour longer if that clock is set back by an hour. */
+static void wait_at_most(std::condition_variable &changed, std::unique_lock<std::mutex> &lock,
+                         std::chrono::nanoseconds time, const std::function<bool()> &is_done)
+{
+    timespec until = monotonic_after_ns(time.count());
+    while (!is_done() &&
+           pthread_cond_clockwait(changed.native_handle(), lock.mutex()->native_handle(),
+                                  CLOCK_MONOTONIC, &until) == 0) {
+    }
+}
 
 void WholeFiles::wake_reclaimer()
 {
@@ -92,11 +105,11 @@ void WholeFiles::run_reclaimer()
     bool has_retired = false;
     while (failure_.ok()) {
         if (has_retired) {
-            changed_.wait_for(lock, RETIRED_LOOK, is_wanted);
+            wait_at_most(changed_, lock, RETIRED_LOOK, is_wanted);
         } else {
             changed_.wait(lock, is_wanted);
         }
-        changed_.wait_for(lock, ROUND_DELAY, [this] { return is_stopping_ || waiters_ > 0; });
+        wait_at_most(changed_, lock, ROUND_DELAY, [this] { return is_stopping_ || waiters_ > 0; });
         if (is_stopping_) {
             return;
         }
@@ -116,7 +129,7 @@ void WholeFiles::run_reclaimer()
         rounds_done_ = is_unfit ? rounds_done_ : round;
         changed_.notify_all();
         if (is_unfit) { /* The next round also has the ranges that are deleted meanwhile. */
-            changed_.wait_for(lock, SPACE_LOOK, [this] { return is_stopping_.load(); });
+            wait_at_most(changed_, lock, SPACE_LOOK, [this] { return is_stopping_.load(); });
         }
     }
 }

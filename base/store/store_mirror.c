@@ -512,7 +512,7 @@ static void *mirror_main(void *arg)
         } else if (m->sync_due_ms != 0) {
             struct timespec due = {(time_t)(m->sync_due_ms / 1000),
                                    (long)(m->sync_due_ms % 1000) * 1000000};
-            (void)pthread_cond_timedwait(&m->changed, &m->mutex, &due);
+            (void)pthread_cond_clockwait(&m->changed, &m->mutex, CLOCK_MONOTONIC, &due);
         } else {
             pthread_cond_wait(&m->changed, &m->mutex);
         }
@@ -543,11 +543,7 @@ struct store_mirror *store_mirror_create(const char *dir, const char *folder, bo
     pthread_mutex_init(&m->repairing, NULL);
     pthread_mutex_init(&m->listing, NULL);
     pthread_mutex_init(&m->mutex, NULL);
-    pthread_condattr_t monotonic;
-    pthread_condattr_init(&monotonic);
-    pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
-    pthread_cond_init(&m->changed, &monotonic);
-    pthread_condattr_destroy(&monotonic);
+    pthread_cond_init(&m->changed, NULL);
     if (store_mirror_doubles(m)) {
         start_thread(m);
     }

@@ -8,6 +8,7 @@
 #include "base/crash/crash.h"
 #include "base/crash/restart.h"
 #include "base/log.h"
+#include "base/loop/system_clock.h"
 #include "base/mem.h"
 #include "base/scoped.h"
 #include "router/suspects.h"
@@ -52,11 +53,9 @@ static void on_crash(struct blame blame)
     if (fd >= 0 && write(fd, keys, sizeof(keys)) != (ssize_t)sizeof(keys)) {
         (void)unlink(reporter.path);
     }
-    struct timespec until;
-    (void)clock_gettime(CLOCK_REALTIME, &until);
-    until.tv_sec += REPORT_S;
+    struct timespec until = monotonic_after_ns(REPORT_S * UINT64_C(1000000000));
     (void)sem_post(&reporter.asked);
-    while (sem_timedwait(&reporter.done, &until) != 0 && errno == EINTR) {
+    while (sem_clockwait(&reporter.done, CLOCK_MONOTONIC, &until) != 0 && errno == EINTR) {
     }
     if (reporter.may_exit) {
         (void)unlink(reporter.path);

@@ -78,6 +78,7 @@ static struct {
     int (*write_lock)(pthread_rwlock_t *);
     int (*rw_unlock)(pthread_rwlock_t *);
     int (*cond_wait)(pthread_cond_t *, pthread_mutex_t *);
+    int (*cond_clockwait)(pthread_cond_t *, pthread_mutex_t *, clockid_t, const struct timespec *);
     int (*cond_timedwait)(pthread_cond_t *, pthread_mutex_t *, const struct timespec *);
 } real;
 
@@ -94,6 +95,7 @@ static void find_real(void)
         *(void **)&real.write_lock = dlsym(RTLD_NEXT, "pthread_rwlock_wrlock");
         *(void **)&real.rw_unlock = dlsym(RTLD_NEXT, "pthread_rwlock_unlock");
         *(void **)&real.cond_wait = dlsym(RTLD_NEXT, "pthread_cond_wait");
+        *(void **)&real.cond_clockwait = dlsym(RTLD_NEXT, "pthread_cond_clockwait");
         *(void **)&real.cond_timedwait = dlsym(RTLD_NEXT, "pthread_cond_timedwait");
     }
 }
@@ -301,6 +303,13 @@ EXPORTED int pthread_cond_timedwait(pthread_cond_t *restrict cond, pthread_mutex
                                     const struct timespec *restrict abstime)
 {
     return sleeps_instead_of_waiting(mutex) ? 0 : real.cond_timedwait(cond, mutex, abstime);
+}
+
+EXPORTED int pthread_cond_clockwait(pthread_cond_t *restrict cond, pthread_mutex_t *restrict mutex,
+                                    clockid_t clock_id, const struct timespec *restrict abstime)
+{
+    return sleeps_instead_of_waiting(mutex) ? 0
+                                            : real.cond_clockwait(cond, mutex, clock_id, abstime);
 }
 
 /* ---- controls ---- */

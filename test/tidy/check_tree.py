@@ -9,6 +9,7 @@
   marks     no leftover marks of unfinished work, no paths of one person's machine
   tasks     only router/jobs/task.c counts background fibers, and only it and the front end start them
   locale    libsherd calls nothing that follows the program's locale in reading text
+  waits     no timed wait follows the wall clock
   symbols   no two of the static libraries libsherd_*.a below --libs define the same global symbol
 
 Each finding is one line, "path:line: what". The exit status is 1 when there is any.
@@ -43,12 +44,13 @@ LINES_MAX = 1200
 MODULES_MAX = 50
 # Text that is not ours to cut, or tables of rows.
 LONG_IS_FINE = {"test/data/music.sql"}
-SOURCE = (".c", ".h", ".py", ".sh", ".cmake", ".proto", ".txt", ".md", ".yaml", ".yml")
+SOURCE = (".c", ".cc", ".h", ".py", ".sh", ".cmake", ".proto", ".txt", ".md", ".yaml", ".yml")
 # Written so that this file does not find itself.
 MARKS = re.compile(r"\b(TO" + r"DO|FIX" + r"ME|X" + r"XX|HA" + r"CK)\b")
 PATHS = re.compile(r"(?<![\w.])/(home/\w+|Users/\w+|ro" + r"ot/|wo" + r"rk/)")
 OWN_TASK = re.compile(r"\bbackground(\+\+|--)|\bfiber_spawn\(")
 BY_LOCALE = re.compile(r"\b(strn?casecmp|strcasestr|is(alpha|alnum|lower|upper|space)|to(lower|upper)|strtod)\(")
+WALL_WAIT = re.compile(r"\b(pthread|sem|cnd|mtx)_\w*timed\w+\(|(\.|->)(wait|try_lock|try_acquire)_(for|until)\(")
 INCLUDE = re.compile(r'^\s*#\s*include\s*([<"])([^>"]+)[>"]')
 
 findings = []
@@ -159,6 +161,12 @@ def check_locale(path: str, lines: list[str]) -> None:
             find(path, number, "follows the program's locale: see sdk/text.c")
 
 
+def check_waits(path, lines):
+    for number, line in enumerate(lines if path.split("/")[0] in MAY_INCLUDE else [], 1):
+        if WALL_WAIT.search(line):
+            find(path, number, "may wait by the wall clock: use pthread_cond_clockwait() or sem_clockwait() with CLOCK_MONOTONIC")
+
+
 def check_folders(paths):
     modules = {}
     for path in paths:
@@ -205,6 +213,7 @@ def check(root, libs):
         check_text(path, lines)
         check_tasks(path, lines)
         check_locale(path, lines)
+        check_waits(path, lines)
     check_tests(root, paths)
     check_folders(paths)
     check_readme(root)
@@ -227,6 +236,8 @@ def self_test(root):
         ("base/planted_long.c", "\n" * (LINES_MAX + 1), "look for the second subject"),
         ("router/planted_task.c", "r->background++;\n", "use jobs/task.h"),
         ("client/sdk/planted.c", "strcasecmp(a, b);\n", "follows the program's locale"),
+        ("base/planted_wait.c", "sem_timedwait(&s, &until);\n", "may wait by the wall clock"),
+        ("base/planted_wait.cc", "changed.wait_for(lock, time);\n", "may wait by the wall clock"),
         ("base/README.md", None, "no README.md"),
     ]
     clean = set(check(root, None))

@@ -21,7 +21,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
+#include <time.h>
 #include <unistd.h>
 
 /* A compaction ends its file where the first eleven bytes of 1,024 keys have changed. */
@@ -390,6 +392,28 @@ static void space_returns_by_itself_once_no_snapshot_needs_it(void **state)
     mem_free(then);
 }
 
+static _Atomic time_t wall_ahead_s;
+
+/* It replaces the C library's function, also for the C++ library. */
+[[gnu::visibility("default")]] int clock_gettime(clockid_t clock_id, struct timespec *tp)
+{
+    int result = (int)syscall(SYS_clock_gettime, clock_id, tp);
+    tp->tv_sec += clock_id == CLOCK_REALTIME ? wall_ahead_s : 0;
+    return result;
+}
+
+/* The process reads a later time than the kernel has, as if each reading were followed by a step back. */
+static void space_returns_when_the_wall_clock_is_set_back(void **state)
+{
+    struct fixture *f = *state;
+    open_store(f);
+    fill(f);
+    wall_ahead_s = 3600;
+    delete_range(f, 0, KEYS);
+    await_table_bytes(f, 1000);
+    wall_ahead_s = 0;
+}
+
 static void a_missing_table_is_damage(void **state)
 {
     struct fixture *f = *state;
@@ -455,7 +479,8 @@ static bool deletion_survives(struct fixture *f, const char *point, const char *
     crash_during(f, delete_most, point, bug);
     if (is_power_cut) {
         char *command = mem_printf("truncate -s 0 '%s'/*.log", f->dir);
-        assert_int_equal(system(command), 0); // NOLINT(cert-env33-c): the path is the test's own
+        // NOLINTNEXTLINE(bugprone-command-processor): the path is the test's own
+        assert_int_equal(system(command), 0);
         mem_free(command);
     }
     open_store(f);
@@ -558,6 +583,7 @@ int main(int argc, char **argv)
         TEST(closing_keeps_a_full_memtable_that_has_no_log),
         TEST(memory_agrees_with_the_model),
         TEST(space_returns_by_itself_once_no_snapshot_needs_it),
+        TEST(space_returns_when_the_wall_clock_is_set_back),
         TEST(a_missing_table_is_damage),
         TEST(a_deletion_is_atomic_at_each_step),
         TEST(later_writes_to_a_deleted_range_stay),

@@ -17,4 +17,12 @@ static inline uint64_t monotonic_ms(void)
     return clock_ns(CLOCK_MONOTONIC) / 1000000;
 }
 
+/* A deadline for pthread_cond_clockwait() and sem_clockwait() with CLOCK_MONOTONIC. */
+static inline struct timespec monotonic_after_ns(uint64_t ns)
+{
+    ns += clock_ns(CLOCK_MONOTONIC);
+    struct timespec t = {(time_t)(ns / 1000000000), (long)(ns % 1000000000)};
+    return t;
+}
+
 #endif
