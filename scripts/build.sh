@@ -5,6 +5,7 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 preset=${1:-release}
+scripts/check-tools.sh
 scripts/install-packages.sh
 cmake --preset "$preset" -DSHERD_LTO="${SHERD_LTO:-${SHERD_BUILD_ALL:-OFF}}" >"/tmp/sherd-cmake.$$" 2>&1 ||
     { cat "/tmp/sherd-cmake.$$"; rm -f "/tmp/sherd-cmake.$$"; exit 1; }

@@ -8,7 +8,7 @@
 # Needs root, or a user with sudo. Does nothing when all are there.
 set -euo pipefail
 
-build=(build-essential cmake ninja-build pkg-config ccache mold file protobuf-compiler protobuf-c-compiler
+build=(build-essential ninja-build pkg-config ccache mold file protobuf-compiler protobuf-c-compiler
        libgrpc-dev libprotobuf-c-dev libuv1-dev libleveldb-dev libsnappy-dev
        libboost-context-dev libyaml-dev libssl-dev openssl libgmp-dev libpcre2-dev libmicrohttpd-dev
        zlib1g-dev libzstd-dev libcurl4-openssl-dev libcrypt-dev libexpat1-dev libxml2-dev liblzma-dev libpq-dev
@@ -24,8 +24,8 @@ lint=(clang-format-22 clang-tidy-22 cppcheck flake8 mypy shellcheck ansible-lint
 package=(patchelf)
 command -v npm >/dev/null || { lint+=(npm); package+=(npm); } # A Node.js from elsewhere brings its own.
 fuzz=(clang-22 llvm-22 libclang-rt-22-dev)
-upgrades=()
-arm64=(g++-aarch64-linux-gnu qemu-user-static)
+upgrades=(gcc-12 g++-12)
+arm64=(binutils-aarch64-linux-gnu qemu-user-static)
 chaos=(e2fsprogs util-linux)
 hosts=(ansible-core buildah systemd-container debootstrap openssh-client iproute2 nftables python3-psycopg2 postgresql-client)
 

@@ -4,7 +4,8 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 case "$*" in
-"" | --deb) ;;
+"") scripts/check-tools.sh --node ;;
+--deb) scripts/check-tools.sh ;;
 *) echo "usage: $0 [--deb]" >&2; exit 2 ;;
 esac
 grep -qx VERSION_CODENAME=bookworm /etc/os-release ||

@@ -18,6 +18,11 @@ for argument in "$@"; do
     esac
     arguments+=("$argument")
 done
+if [ "$mode" = quick ]; then
+    scripts/check-tools.sh
+else
+    scripts/check-tools.sh --node
+fi
 
 # The clients of a PostgreSQL 15 that is unpacked for the tests come before those of the system's newer release.
 grep -qx VERSION_CODENAME=bookworm /etc/os-release || export PATH=/usr/lib/postgresql/15/bin:$PATH
@@ -57,6 +62,7 @@ esac
 # The programs that only the longer tests need are installed while the compiler works.
 installer=
 if [ ${#packages[@]} -gt 0 ]; then
+    scripts/check-tools.sh --node
     scripts/install-packages.sh "${packages[@]}" <&0 &
     installer=$!
     trap wait EXIT

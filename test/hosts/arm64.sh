@@ -1,12 +1,15 @@
 #!/usr/bin/env bash
 # Cross-builds sherdd and sherd for arm64 on an x86-64 Debian 12, without optimisation, into build/arm64, and runs a smoke test under
-# qemu-user. Needs the packages g++-aarch64-linux-gnu and qemu-user-static. The arm64 libraries are unpacked under build/, not installed.
+# qemu-user. Needs micromamba and scripts/install-packages.sh --arm64. The cross compiler and the arm64 libraries are unpacked under
+# build/, not installed.
 #   test/hosts/arm64.sh [SQL_PORT]
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 port=${1:-7532}
 work=$PWD/build/arm64
 sysroot=$work/sysroot
+scripts/install-tools.sh --arm64 "$work/tools"
+export PATH=$work/tools/bin:$PATH
 
 if [ ! -e "$sysroot/complete" ]; then
     mkdir -p "$work/apt/lists/partial" "$work/apt/archives/partial"
@@ -16,7 +19,7 @@ if [ ! -e "$sysroot/complete" ]; then
     # shellcheck disable=SC2016 # apt expands this field.
     apt-get indextargets --format 'deb $(REPO_URI) bookworm main' 'Origin: Debian' 'Codename: bookworm' | sed -n 1p >"$work/apt/sources.list"
     "${apt[@]}" update
-    "${apt[@]}" install -y --download-only --no-install-recommends libstdc++-12-dev libgrpc-dev libprotobuf-c-dev libuv1-dev libsnappy-dev \
+    "${apt[@]}" install -y --download-only --no-install-recommends libc6-dev libgrpc-dev libprotobuf-c-dev libuv1-dev libsnappy-dev \
         libboost-context-dev libyaml-dev libssl-dev libgmp-dev libpcre2-dev libmicrohttpd-dev zlib1g-dev libzstd-dev libcurl4-openssl-dev \
         libcrypt-dev libldap-dev libexpat1-dev libxml2-dev liblzma-dev libedit-dev uthash-dev libxxhash-dev liblz4-dev libisal-dev libjemalloc-dev libraft-dev \
         libpq-dev libcjose-dev libjansson-dev libstemmer-dev libicu-dev libgeos-dev libproj-dev libjs-chart.js
@@ -31,9 +34,13 @@ fi
 
 libraries=$sysroot/usr/lib/aarch64-linux-gnu:$sysroot/lib/aarch64-linux-gnu
 export PKG_CONFIG_SYSROOT_DIR=$sysroot PKG_CONFIG_LIBDIR=$sysroot/usr/lib/aarch64-linux-gnu/pkgconfig:$sysroot/usr/share/pkgconfig
+# conda-forge's cross compiler does not know Debian's folders for the architecture.
+export CFLAGS="-B$sysroot/usr/lib/aarch64-linux-gnu -idirafter $sysroot/usr/include/aarch64-linux-gnu"
+export CXXFLAGS=$CFLAGS
 cmake -S . -B "$work" -G Ninja --log-level=WARNING -DCMAKE_SYSTEM_NAME=Linux -DCMAKE_SYSTEM_PROCESSOR=aarch64 -DCMAKE_SYSROOT="$sysroot" \
     -DCMAKE_C_COMPILER=aarch64-linux-gnu-gcc -DCMAKE_CXX_COMPILER=aarch64-linux-gnu-g++ -DCMAKE_FIND_ROOT_PATH_MODE_PROGRAM=NEVER \
     -DCMAKE_BUILD_TYPE=Release -DCMAKE_C_FLAGS_RELEASE=-O0 -DCMAKE_CXX_FLAGS_RELEASE=-O0 -DSHERD_TESTS=OFF \
+    -DCMAKE_LIBRARY_ARCHITECTURE=aarch64-linux-gnu \
     -DCMAKE_CROSSCOMPILING_EMULATOR="qemu-aarch64-static;-L;$sysroot" -DCMAKE_EXE_LINKER_FLAGS="-Wl,-rpath-link,$libraries"
 cmake --build "$work" --target sherdd sherd
 

@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # Builds config/package/Containerfile from this checkout, and runs the image twice on one volume: a row written to the
-# first container must be in the second. Needs root and scripts/install-packages.sh --hosts; takes some ten minutes.
-# No registry is asked: the Debian images come from debootstrap and this machine's package mirror.
+# first container must be in the second. Needs root, micromamba and scripts/install-packages.sh --hosts; takes some ten minutes.
+# No registry of images is asked: the Debian images come from debootstrap and this machine's package mirror, and the image of
+# micromamba has this machine's copy.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 work=$(mktemp -d)
@@ -11,11 +12,21 @@ buildah=(buildah --root "$work/images" --runroot "$work/run" --storage-driver vf
 
 site=$(apt-get indextargets --format '$(REPO_URI)' 'Origin: Debian' 'Codename: bookworm' | sed -n 1p)
 debootstrap --variant=minbase bookworm "$work/debian" "$site" >/dev/null
-base=$("${buildah[@]}" from scratch)
-"${buildah[@]}" add -q "$base" "$work/debian" /
-"${buildah[@]}" commit -q --rm "$base" debian:12
+# A mirror may have a certificate of an authority that this machine's administrator has added.
+cp -a --parents /usr/local/share/ca-certificates "$work/debian"
+
+# image NAME SOURCE TARGET
+image() {
+    local container
+    container=$("${buildah[@]}" from scratch)
+    "${buildah[@]}" add -q "$container" "$2" "$3"
+    "${buildah[@]}" commit -q --rm "$container" "$1"
+}
+
+image debian:12 "$work/debian" /
+image micromamba "$(realpath "$(command -v micromamba)")" /bin/micromamba
 "${buildah[@]}" tag debian:12 debian:12-slim
-"${buildah[@]}" build --pull-never -f config/package/Containerfile -t sherd .
+"${buildah[@]}" build --pull-never --build-arg MICROMAMBA_IMAGE=micromamba -f config/package/Containerfile -t sherd .
 
 mkdir "$work/volume"
 read -ra command <<<"$("${buildah[@]}" inspect --format '{{range .OCIv1.Config.Cmd}}{{.}} {{end}}' sherd)"
