@@ -26,7 +26,7 @@ def server_of(commit):
     binary = os.path.join(home, "sherdd")
     if os.path.exists(binary):
         return binary
-    for tool in ("git", "cmake", "ninja", "cc"):
+    for tool in ("git", "cmake", "ninja", "gcc-12", "g++-12"):
         if shutil.which(tool) is None:
             raise Missing(f"there is no {tool}")
     if subprocess.run(["git", "-C", ROOT, "cat-file", "-e", f"{commit}^{{commit}}"], capture_output=True).returncode:
@@ -41,7 +41,10 @@ def server_of(commit):
     os.makedirs(os.path.join(source, "build"))
     os.makedirs(os.path.join(ROOT, "build", "pg_query"), exist_ok=True)
     os.symlink(os.path.join(ROOT, "build", "pg_query"), os.path.join(source, "build", "pg_query"))
-    run("cmake", "-S", source, "-B", out, "-G", "Ninja", "-DCMAKE_BUILD_TYPE=Release", "-DCMAKE_C_FLAGS_RELEASE=-O0")
+    # Releases from before the check of the tools were written for GCC 12.
+    compilers = {} if os.path.exists(os.path.join(source, "scripts", "check-tools.sh")) else {"CC": "gcc-12", "CXX": "g++-12"}
+    run("cmake", "-S", source, "-B", out, "-G", "Ninja", "-DCMAKE_BUILD_TYPE=Release", "-DCMAKE_C_FLAGS_RELEASE=-O0",
+        env={**os.environ, **compilers})
     run("ninja", "-C", out, "sherdd")
     os.rename(os.path.join(out, "bin", "sherdd"), binary)  # there only when it is whole
     for rest in (source, out):
