@@ -30,16 +30,59 @@ function(sherd_either_form out shared)
   set(${out} "$<IF:$<BOOL:$<TARGET_PROPERTY:SHERD_LINKS_IN>>,${archive},${shared}>" PARENT_SCOPE)
 endfunction()
 
+# Sets `out` to the real path of one of the compiler's libraries.
+function(sherd_compiler_file out name)
+  execute_process(COMMAND ${CMAKE_CXX_COMPILER} -print-file-name=${name}
+    OUTPUT_VARIABLE path OUTPUT_STRIP_TRAILING_WHITESPACE COMMAND_ERROR_IS_FATAL ANY)
+  if(NOT IS_ABSOLUTE ${path})
+    message(FATAL_ERROR "${CMAKE_CXX_COMPILER} has no ${name}")
+  endif()
+  file(REAL_PATH ${path} ${out})
+  return(PROPAGATE ${out})
+endfunction()
+
+# The system's libstdc++ and sanitizer libraries are older than the compiler. Programs that are not shipped search the compiler's folder.
+sherd_compiler_file(shared_runtime libstdc++.so)
+cmake_path(GET shared_runtime PARENT_PATH runtime_folder)
+if(NOT runtime_folder MATCHES "^/usr/lib/")
+  set(is_program "$<STREQUAL:$<TARGET_PROPERTY:TYPE>,EXECUTABLE>")
+  add_link_options("$<$<AND:${is_program},$<NOT:$<BOOL:$<TARGET_PROPERTY:SHERD_LINKS_IN>>>>:LINKER:-rpath,${runtime_folder}>")
+endif()
+
+# CMake ends each link command with -lstdc++. A target that searches static-runtime/ first gets this copy of the archive for it.
+# The server defines the source of std::random_device itself (sql/spatial/worker/serve.c). So the copy has its own under another
+# name, which libraries.ld gives to programs that define none.
+set(random_device _ZNSt13random_device9_M_getvalEv)
+sherd_compiler_file(static_runtime libstdc++.a)
+add_custom_command(OUTPUT static-runtime/libstdc++.a DEPENDS ${static_runtime}
+  COMMAND ${CMAKE_OBJCOPY} --strip-debug --redefine-sym ${random_device}=default_random_device ${static_runtime} static-runtime/libstdc++.a
+  VERBATIM)
+add_custom_target(sherd_static_runtime DEPENDS static-runtime/libstdc++.a)
+
+# The only C++ symbols that a program with its own libstdc++ exports. Any other, such as a destructor that was instantiated from a
+# template, would make the shared libraries hand their objects to the wrong copy of libstdc++.
+string(CONCAT exports
+  "_Znwm*; _Znam*; _ZdlPv*; _ZdaPv*; "        # jemalloc's new and delete (server/CMakeLists.txt)
+  "${random_device}; "
+  "_ZN4absl*SetMutexDeadlockDetectionMode*;") # api/grpc_hub.c looks it up at run time.
+file(CONFIGURE OUTPUT ${CMAKE_BINARY_DIR}/exports.list CONTENT "{ ${exports} };\n")
+file(CONFIGURE OUTPUT ${CMAKE_BINARY_DIR}/exports.map CONTENT "{ global: ${exports} local: _Z*; };\n")
+
 # In a release build the program gets its own copy of the pinned libraries and of gRPC. Loading gRPC's 45 shared libraries would
 # double the time that it takes to start.
+#
+# It also gets the compiler's libstdc++, so that it runs where the system's is older. That copy is not exported: Snappy, GEOS and
+# PROJ use the system's. Both copies share the unwinder in the system's libgcc_s, so an exception can pass from one to the other.
 function(sherd_link_in target)
   if(CMAKE_BUILD_TYPE STREQUAL "Release" AND NOT SHERD_SANITIZE)
     set_property(TARGET ${target} PROPERTY SHERD_LINKS_IN ON)
-    set_property(TARGET ${target} PROPERTY LINK_DEPENDS ${CMAKE_BINARY_DIR}/libraries.ld)
-    # api/grpc_hub.c looks the second symbol up at run time.
+    set_property(TARGET ${target} PROPERTY LINK_DEPENDS
+      ${CMAKE_BINARY_DIR}/libraries.ld ${CMAKE_BINARY_DIR}/exports.list ${CMAKE_BINARY_DIR}/static-runtime/libstdc++.a)
+    add_dependencies(${target} sherd_static_runtime)
     target_link_options(${target} PRIVATE -Wl,--as-needed -T${CMAKE_BINARY_DIR}/libraries.ld
-      -Wl,--export-dynamic-symbol=_ZN4absl*SetMutexDeadlockDetectionMode*)
-    target_link_libraries(${target} PRIVATE stdc++ m)
+      -L${CMAKE_BINARY_DIR}/static-runtime -Wl,--exclude-libs=libstdc++.a
+      -Wl,--export-dynamic-symbol-list=${CMAKE_BINARY_DIR}/exports.list -Wl,--version-script=${CMAKE_BINARY_DIR}/exports.map)
+    target_link_libraries(${target} PRIVATE m)
   endif()
 endfunction()
 
@@ -124,11 +167,14 @@ target_link_libraries(sherd_ext_fcontext INTERFACE ${FCONTEXT_ARCHIVE})
 
 # The code of linked-in libraries gets a section of its own. base/loop/stack.c never abandons a fiber there, as it may hold a lock.
 file(CONFIGURE OUTPUT ${CMAKE_BINARY_DIR}/libraries.ld CONTENT [[
+PROVIDE(${random_device} = default_random_device);
 SECTIONS {
   .text_of_libraries : {
     HIDDEN(sherd_libraries_start = .);
     */usr/lib/*.a:*(.text .text.*)
     *libpg_query.a:*(.text .text.*)
+    *libstdc++.a:*(.text .text.*)
+    *libgcc.a:*(.text .text.*)
     HIDDEN(sherd_libraries_end = .);
   }
 } INSERT AFTER .text;

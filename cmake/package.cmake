@@ -27,6 +27,8 @@ foreach(component server client library)
     DEPENDS scripts/notices.py ${in_${component}} VERBATIM)
   list(APPEND notices ${made}/licenses/${component}.txt)
   install(FILES ${made}/licenses/${component}.txt DESTINATION ${CMAKE_INSTALL_DATADIR}/sherd/licenses COMPONENT ${component})
+  install(FILES ${package}/gcc-runtime.txt DESTINATION ${CMAKE_INSTALL_DATADIR}/sherd/licenses RENAME ${component}-gcc.txt
+    COMPONENT ${component})
 endforeach()
 
 # Not installed: scripts/bundle.py puts it into the tarball.

@@ -30,6 +30,7 @@ OF_THE_HOST = re.compile(r"(ld-linux.*|lib(c|m|dl|rt|pthread|resolv|util|anl))\.
 # system's newer version of these, so libsherd takes the tree's copy only if the system has none. It must load them itself, before
 # gRPC finds the copies.
 SHARED_WITH_THE_USER = ("libssl.so.3", "libstdc++.so.6", "libgcc_s.so.1", "libz.so.1", "libcares.so.2")
+SYSTEM_LIBRARIES = pathlib.Path(f"/usr/lib/{platform.machine()}-linux-gnu")
 NODE_ARCHITECTURES = {"x86_64": "x64", "aarch64": "arm64"}
 
 
@@ -37,12 +38,22 @@ def run(*command: object) -> str:
     return subprocess.run([str(word) for word in command], check=True, stdout=subprocess.PIPE, text=True).stdout
 
 
+def debian_libstdcxx() -> str:
+    """The file itself, since installing a newer compiler may have redirected the link libstdc++.so.6 in Debian's folder."""
+    return next(path for path in notices.query("--listfiles", f"libstdc++6:{run('dpkg', '--print-architecture').strip()}")
+                if re.search(r"/libstdc\+\+\.so\.6\.[\d.]+$", path))
+
+
 def libraries_of(*programs: pathlib.Path) -> dict[str, pathlib.Path]:
-    """By the name under which they are loaded."""
-    listing = run("ldd", *programs)
-    if "not found" in listing:
-        raise SystemExit(f"a library is missing:\n{listing}")
-    return {name: pathlib.Path(path) for name, path in re.findall(r"(\S+) => (/.*) \(0x", listing) if not OF_THE_HOST.match(name)}
+    """By the name under which they are loaded. They are Debian's, even if the loader would prefer those of a newer compiler."""
+    with tempfile.TemporaryDirectory() as first:
+        os.symlink(debian_libstdcxx(), f"{first}/libstdc++.so.6")
+        listing = subprocess.run(["ldd", "--function-relocs", *programs], check=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+                                 text=True, env={**os.environ, "LD_LIBRARY_PATH": f"{first}:{SYSTEM_LIBRARIES}"}).stdout
+        if missing := re.findall(r".*(?:not found|undefined symbol).*", listing):
+            raise SystemExit("\n".join(["Debian's libraries lack something that the packages need:", *missing]))
+        return {name: pathlib.Path(path).resolve() for name, path in re.findall(r"(\S+) => (/.*) \(0x", listing)
+                if not OF_THE_HOST.match(name)}
 
 
 def set_search_path(file: pathlib.Path, search_path: str) -> None:

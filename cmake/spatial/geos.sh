@@ -3,7 +3,7 @@
 #   geos.sh [--compile]
 # It is Debian 13's version, but Debian's build does not run on Debian 12, so this takes conda-forge's build of the same
 # source. If that is not available, --compile compiles the source, and otherwise the build has only the older GEOS.
-# conda-forge's build does not initialize std::cerr on Debian 12. In the server, the other C++ libraries do that.
+# conda-forge's build does not initialize std::cerr on Debian 12, so sql/spatial/library.c does that.
 set -euo pipefail
 top=$(realpath "$(dirname "$0")/../..")
 home=$top/build/geos
@@ -43,7 +43,9 @@ if download_build && download_source; then
 elif [ "$*" = --compile ]; then
     download_source
     cmake -E tar xf "$source"
-    cmake -S "geos-$version" -B built -G Ninja -DCMAKE_BUILD_TYPE=Release -DBUILD_TESTING=OFF -DCMAKE_SKIP_RPATH=ON
+    # The library uses the system's libstdc++, so it is compiled by the system's compiler.
+    CC=/usr/bin/gcc CXX=/usr/bin/g++ cmake -S "geos-$version" -B built -G Ninja -DCMAKE_BUILD_TYPE=Release -DBUILD_TESTING=OFF \
+        -DCMAKE_SKIP_RPATH=ON
     cmake --build built --target geos_c
 else
     echo "This build will lack GEOS $version. To add it, run $0 --compile, and build again." >&2

@@ -122,6 +122,19 @@ static struct status *not_loaded(const struct library *library, const char *reas
         library->name, reason, library->package);
 }
 
+/* Initializes std::cerr in the libstdc++ that the library uses, which is not the server's own copy.
+ * The newer GEOS writes to it, and leaves this to libstdc++, which does it only from GCC 13 on. */
+static void initialize_streams(void *handle)
+{
+    void (*construct)(void *object) = NULL;
+    void *symbol = dlsym(handle, "_ZNSt8ios_base4InitC1Ev"); /* std::ios_base::Init::Init() */
+    memcpy((void *)&construct, (const void *)&symbol, sizeof(symbol));
+    if (construct != NULL) {
+        char empty_object = 0;
+        construct(&empty_object);
+    }
+}
+
 struct status *spatial_library_open(enum spatial_library which, void **out)
 {
     ASSERT(!spatial_uses_workers);
@@ -142,6 +155,7 @@ struct status *spatial_library_open(enum spatial_library which, void **out)
         dlclose(handle);
         return not_loaded(library, "the installed library has another version");
     }
+    initialize_streams(handle);
     *out = handle;
     return NULL;
 }

@@ -1,15 +1,17 @@
 #!/usr/bin/python3
-"""Runs the tarball, the npm package and the Debian packages on bare hosts with Debian 12 and 13. Needs root."""
+"""Runs each package on bare hosts with Debian 12 and 13, which have no compiler. Needs root."""
 import argparse
 import json
+import os
 import pathlib
+import re
 import shlex
 import shutil
 import sys
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "integration"))
 
-from hosts import Hosts  # noqa: E402
+from hosts import Hosts, run  # noqa: E402
 from server import await_that, expect, run_cases  # noqa: E402
 
 INSTALL = "sudo apt-get update && sudo DEBIAN_FRONTEND=noninteractive apt-get install -y"
@@ -22,6 +24,7 @@ ANSWERS = {"SELECT GeometryType(ST_ConcaveHull(g, 0.5)) FROM tracks": "POLYGON",
            "SELECT encode(decrypt(encrypt('a', 'key', 'bf'), 'key', 'bf'), 'escape')": "a",
            "SELECT '2020-06-01 00:00Z'::timestamptz AT TIME ZONE 'Europe/Berlin'": "2020-06-01 02:00:00",
            "SELECT count(*) FROM sherd_check('tracks')": "0"}
+PSQL_ARGUMENTS = ["-XAtq", "--set=ON_ERROR_STOP=1", *(f"--command={sql}" for sql in (*FILL, *ANSWERS))]
 
 
 def ask(host, shell, sql, check=True):
@@ -48,16 +51,33 @@ def tarball(host):
             host.ssh("unpacked/bin/sherd local down")
 
 
+def copy_node(folder):
+    """With the libraries of its own prefix, which conda-forge's build finds relative to the program."""
+    program = pathlib.Path(shutil.which("node")).resolve()
+    libraries = map(os.path.normpath, re.findall(r"=> (/\S+)", run("ldd", str(program))))
+    for file in program, *(path for path in map(pathlib.Path, libraries) if path.parent == program.parents[1] / "lib"):
+        (folder / file.parent.name).mkdir(parents=True, exist_ok=True)
+        shutil.copy(file, folder / file.parent.name)
+
+
 def npm_package(host):
-    """It is unpacked as npm would do it, because Debian's npm would bring hundreds of packages to the bare host."""
-    host.ssh(f"{INSTALL} --no-install-recommends nodejs postgresql-client")
+    """Debian's Node.js is too old, so the host gets this machine's, without npm. The package is unpacked as npm would do it."""
+    host.ssh(f"{INSTALL} --no-install-recommends libatomic1 postgresql-client")
     folder = "node_modules/sherd-temporary"
     host.ssh(f"mkdir -p {folder} && tar -xzf /mnt/shared/*.tgz --strip-components 1 -C {folder}")
-    arguments = ["-XAtq", "--set=ON_ERROR_STOP=1", *(f"--command={sql}" for sql in (*FILL, *ANSWERS))]
-    said = host.ssh("node", text_in=f"""require('sherd-temporary').start().then((db) => {{
-        process.stdout.write(require('child_process').execFileSync('psql', [...{json.dumps(arguments)}, db.url]));
+    said = host.ssh("/mnt/shared/node/bin/node", text_in=f"""require('sherd-temporary').start().then((db) => {{
+        process.stdout.write(require('child_process').execFileSync('psql', [...{json.dumps(PSQL_ARGUMENTS)}, db.url]));
         return db.stop();
     }})""")
+    expect(said.splitlines() == list(ANSWERS.values()), f"{host.name}: the answers are {said}")
+
+
+def wheel(host):
+    """It is unpacked as pip would do it, because Debian's pip recommends a compiler."""
+    host.ssh(f"{INSTALL} --no-install-recommends unzip postgresql-client && unzip -q /mnt/shared/*.whl -d site")
+    said = host.ssh("PYTHONPATH=site python3", text_in=f"""import sherd_temporary, subprocess
+with sherd_temporary.start() as db:
+    subprocess.run(["psql", *{PSQL_ARGUMENTS!r}, db.url], check=True)""")
     expect(said.splitlines() == list(ANSWERS.values()), f"{host.name}: the answers are {said}")
 
 
@@ -97,12 +117,14 @@ def main():
     hosts.down()
     try:
         hosts.up(3, ["bookworm", "trixie"])
-        for file in *archives, *args.packages.glob("*.tgz"), *args.packages.glob("*.deb"):
+        for file in *archives, *args.packages.glob("*.tgz"), *args.packages.glob("*.whl"), *args.packages.glob("*.deb"):
             shutil.copy(file, hosts.shared)
+        copy_node(pathlib.Path(hosts.shared, "node"))
         # The tarball comes first, while the hosts lack the libraries that the Debian packages depend on.
         return run_cases([("the tarball on Debian 12", lambda: tarball(hosts[1])), ("the tarball on Debian 13", lambda: tarball(hosts[2])),
                           ("the npm package on Debian 12", lambda: npm_package(hosts[1])),
                           ("the npm package on Debian 13", lambda: npm_package(hosts[2])),
+                          ("the wheel on Debian 12", lambda: wheel(hosts[1])), ("the wheel on Debian 13", lambda: wheel(hosts[2])),
                           ("the Debian packages on both", lambda: debian_packages(list(hosts.hosts.values())))])
     finally:
         hosts.down()

@@ -275,10 +275,8 @@ def loaded_packages(folder):
         path = os.path.join(os.path.abspath(folder), name)
         needed = set(re.findall(r"\(NEEDED\).*\[(.*)\]", subprocess.run(["readelf", "-d", path], capture_output=True,
                                                                        text=True, check=True).stdout))
-        ldd = subprocess.run(["ldd", path], capture_output=True, text=True, check=True).stdout
-        for soname, file in re.findall(r"(\S+) => (\S+)", ldd):
-            if soname in needed and not re.match(r"lib(asan|ubsan|tsan|tiff|curl-gnutls)\.", soname):
-                files.add("*/" + "/".join(file.split("/")[-2:]))  # below /lib or /usr/lib
+        files |= {f"*/{os.uname().machine}-linux-gnu/{soname}" for soname in needed  # below /lib or /usr/lib
+                  if not re.match(r"lib(asan|ubsan|tsan|tiff|curl-gnutls)\.", soname)}
     owners = subprocess.run(["dpkg-query", "-S", *files], capture_output=True, text=True, check=True).stdout
     return {line.split(":")[0] for line in owners.splitlines()}
 

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""What `cmake --install` and the Debian packages give: a program is built against it by sherd.pc, both ways."""
+"""Uses what `cmake --install`, the tarball, the npm package and the wheel give. test_shipped_files.py is the part that CI runs."""
 import os
 import pathlib
 import pty
@@ -9,13 +9,10 @@ import sys
 import tempfile
 
 import conda
-from cluster import BIN
 from cluster import Cluster, query
 from server import await_that, expect, run_cases
+from test_shipped_files import PROGRAM, ROOT, sh
 
-BUILD = pathlib.Path(BIN).resolve().parent
-ROOT = pathlib.Path(__file__).resolve().parents[3]
-PROGRAM = "#include <sherd.h>\n#include <stdio.h>\nint main(void) { return puts(sherd_version()) < 0; }\n"
 IS_DEBIAN_12 = os.confstr("CS_GNU_LIBC_VERSION") == "glibc 2.36"
 HYPOT_DIGEST = """import ctypes as c; f = c.CDLL(None).hypot; f.restype, f.argtypes = c.c_double, [c.c_double] * 2
 print(hash(tuple(f(i * 7.37, 2e6 / i) for i in range(1, 9999))))"""
@@ -86,13 +83,6 @@ def test_without_the_fixture():
 """
 
 
-def sh(folder, line):
-    env = {**os.environ, "BUILD": str(BUILD), "PKG_CONFIG_PATH": f"{folder}/lib/pkgconfig", "LD_LIBRARY_PATH": f"{folder}/lib"}
-    r = subprocess.run(["bash", "-ec", line], cwd=folder, env=env, capture_output=True, text=True)
-    expect(r.returncode == 0, f"{line}: {r.stdout[-1500:]}{r.stderr[-1500:]}")
-    return r.stdout.strip()
-
-
 def completed_by_zsh(to, typed):
     """The command line after a Tab, in an interactive zsh on a terminal."""
     pathlib.Path(to, ".zshrc").write_text(f"""fpath=({to}/share/zsh/vendor-completions $fpath); autoload compinit; compinit -u -D
@@ -152,26 +142,6 @@ def installed(to):
     for typed, offered in (("sherd bac", "sherd backup"), ("sherd node dr", "sherd node drain"), ("sherd sql --cs", "sherd sql --csv"),
                            ("sherd shard balance of", "sherd shard balance off"), ("sherdd --temp", "sherdd --temporary")):
         expect(completed_by_zsh(to, typed) == offered, f"zsh completes {typed} to {completed_by_zsh(to, typed)}")
-
-
-def packages(to):
-    sh(to, 'cpack --config "$BUILD/CPackConfig.cmake" -D CPACK_DEBIAN_COMPRESSION_TYPE=zstd -B "$PWD"')
-    for name, path in (("sherd-server", "sherd.service"), ("sherd-client", "usr/bin/sherd"), ("libsherd0", "libsherd.so.0"),
-                       ("libsherd-dev", "sherd.h")):
-        expect(path in sh(to, f"dpkg-deb --contents {name}_*.deb"), f"{name} lacks {path}")
-    version = sh(to, '"$BUILD/bin/sherdd" --version').split()[1]
-    if "-" in version:  # apt must take the release for an upgrade of its candidate.
-        sh(to, f'dpkg --compare-versions "$(dpkg-deb --field sherd-server_*.deb Version)" lt {version.partition("-")[0]}')
-    needs = sh(to, "dpkg-deb --field sherd-server_*.deb Depends")
-    expect("libssl3" in needs, "the server does not use the system's OpenSSL")
-    expect(not re.search("libraft|libpg-query|libicu|libstemmer|libleveldb|libboost", needs), f"a pinned library is not linked in: {needs}")
-    expect("libsqlite3-0" in needs and not re.search("libgeos|libproj|libtiff|libcurl3", needs), f"GEOS and PROJ need: {needs}")
-    notices = sh(to, "dpkg-deb --fsys-tarfile sherd-server_*.deb | tar -xO ./usr/share/sherd/licenses/server.txt")
-    for name in ("libraft-dev 0.15.0", "libicu-dev 72.1", "libstemmer-dev 2.2", "libjemalloc-dev", "GNU LESSER",
-                 "Lao Word Break Dictionary", "libgeos-c1v5 3.11.1", "libproj25 9.1.1", "proj-data 9.1.1"):
-        expect(name in notices, f"the notices lack {name}")
-    parser = sh(to, "dpkg-deb --fsys-tarfile sherd-server_*.deb | tar -xO ./usr/share/sherd/licenses/libpg_query.txt")
-    expect("PostgreSQL Global Development Group" in parser, "the parser's notice is missing")
 
 
 def tarball(to):
@@ -243,5 +213,5 @@ def versions(to):
 
 if __name__ == "__main__":
     with tempfile.TemporaryDirectory() as top:
-        cases = (installed, packages, tarball, wheel, versions, old_glibc)
+        cases = (installed, tarball, wheel, versions, old_glibc)
         sys.exit(run_cases([(fn.__name__, lambda fn=fn: fn(tempfile.mkdtemp(dir=top))) for fn in cases]))
