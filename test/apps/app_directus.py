@@ -1,26 +1,19 @@
 #!/usr/bin/python3
 """Directus 11 from npm: bootstrap with all its migrations, then collections, fields, relations and items over REST.
-Needs Node.js 22 with its headers, and a C++ compiler for one module."""
+Not version 12, which sends telemetry whatever its settings say, unless it has a license key."""
 import json
-import pathlib
-import shutil
 import subprocess
 import urllib.error
 import urllib.request
 
-from harness import await_that, cached, expect, free_port_range, is_listening, main, npm_install, run
+from harness import await_that, expect, free_port_range, is_listening, main, npm_packages, run
 from together import REQUESTS, together
 
 TOKEN = "of-a-test"
 CLI = "node_modules/@directus/api/dist/cli/run.js"  # what the command `directus` runs after asking npm for updates
 KEY = {"field": "id", "type": "integer", "schema": {"is_primary_key": True, "has_auto_increment": True}}
-
-
-def install(folder):
-    npm_install(folder, ["directus@11"])
-    node = pathlib.Path(shutil.which("node")).resolve().parent.parent
-    run("node", node / "lib/node_modules/npm/node_modules/node-gyp/bin/node-gyp.js", "rebuild", "--release", f"--nodedir={node}",
-        cwd=folder / "node_modules/isolated-vm", env={"CXXFLAGS": "-O0 -g0"})
+# Directus asks for isolated-vm 5, which does not compile for Node.js 26. It runs only scripts and sandboxed extensions.
+OVERRIDES = {"isolated-vm": "7"}
 
 
 def use(port):
@@ -80,7 +73,8 @@ def use(port):
 
 
 def directus(servers):
-    cli, folder, db, port = cached("directus", install) / CLI, servers.folder(), servers.sherd("directus"), free_port_range(1)
+    cli = npm_packages("directus", ["directus@11"], OVERRIDES) / CLI
+    folder, db, port = servers.folder(), servers.sherd("directus"), free_port_range(1)
     (folder / "package.json").write_text("{}")
     (folder / ".env").write_text("\n".join((
         "DB_CLIENT=pg", f"DB_CONNECTION_STRING={db.url}", "HOST=127.0.0.1", f"PORT={port}", f"SECRET={TOKEN}",

@@ -3,7 +3,7 @@
 Needs micromamba."""
 from harness import HERE, cached, main, run
 
-PACKAGES = ("mlflow-skinny=3.10", "sqlalchemy=2.0", "alembic", "psycopg2", "pandas")
+PACKAGES = ("mlflow-skinny=3.10", "sqlalchemy=2.1", "alembic", "psycopg", "pandas")
 
 
 def install(folder):
@@ -12,7 +12,7 @@ def install(folder):
 
 
 def mlflow(servers):
-    python = cached("mlflow", install) / "env/bin/python"
+    python = cached("-".join(PACKAGES[:2]), install) / "env/bin/python"
     servers.sherd("mlflow").run(python, HERE / "mlflow_runs.py", cwd=servers.folder(), env={"MLFLOW_DISABLE_TELEMETRY": "true"})
 
 

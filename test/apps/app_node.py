@@ -1,16 +1,16 @@
 #!/usr/bin/python3
-"""ORMs and migration tools from npm, each with its program in node/. Needs Node.js 22 or later."""
+"""ORMs and migration tools from npm, each with its program in node/."""
 import shutil
 
-from harness import HERE, cached, expect, expect_same, main, npm_install
+from harness import HERE, expect, expect_same, main, npm_packages
 
-PACKAGES = ("pg@8", "sequelize@6", "typeorm@0.3", "knex@3", "drizzle-orm@0.45", "drizzle-kit@0.31", "node-pg-migrate@8",
-            "kysely@0.29", "@mikro-orm/core@6", "@mikro-orm/postgresql@6")
+PACKAGES = ("pg@8", "sequelize@6", "typeorm@1", "knex@3", "drizzle-orm@0.45", "drizzle-kit@0.31", "node-pg-migrate@9",
+            "kysely@0.29", "@mikro-orm/core@7", "@mikro-orm/postgresql@7")
 
 
 def project(servers):
     """A copy of the programs from where Node.js finds the packages."""
-    packages = cached("orms", lambda folder: npm_install(folder, PACKAGES))
+    packages = npm_packages("orms", PACKAGES)
     return shutil.copytree(HERE / "node", servers.folder(packages), dirs_exist_ok=True)
 
 

@@ -1,13 +1,13 @@
 #!/usr/bin/python3
 """Parse Server 9 from npm: users, classes, relations and queries over REST, and the operations on arrays and objects that it
-installs as SQL functions. Needs Node.js 22."""
+installs as SQL functions."""
 import json
 import subprocess
 import urllib.error
 import urllib.parse
 import urllib.request
 
-from harness import await_that, cached, expect, free_port_range, is_listening, main, npm_install
+from harness import await_that, expect, free_port_range, is_listening, main, npm_packages
 from together import REQUESTS, together
 
 KEY = "of-a-test"
@@ -60,7 +60,7 @@ def use(url):
 
 
 def parse_server(servers):
-    cli = cached("parse", lambda folder: npm_install(folder, ["parse-server@9"])) / "node_modules/parse-server/bin/parse-server"
+    cli = npm_packages("parse", ["parse-server@9"]) / "node_modules/parse-server/bin/parse-server"
     folder, db, port = servers.folder(), servers.sherd("parse"), free_port_range(1)
     url = f"http://127.0.0.1:{port}/parse"
     (folder / "config.json").write_text(json.dumps({

@@ -2,12 +2,12 @@
 """postgres-meta from npm changes a schema that has every kind of object, and lists it as it does on PostgreSQL."""
 import shutil
 
-from harness import HERE, cached, expect_same, main, npm_install
+from harness import HERE, expect_same, main, npm_packages
 
 
 def program():
     """A copy of node/postgres_meta.mjs beside its package."""
-    folder = cached("postgres-meta", lambda folder: npm_install(folder, ["@supabase/postgres-meta@0.99.0"]))
+    folder = npm_packages("postgres-meta", ["@supabase/postgres-meta@1.1.2"])
     return shutil.copy(HERE / "node/postgres_meta.mjs", folder)
 
 

@@ -1,8 +1,8 @@
 #!/usr/bin/python3
-"""The job queues pg-boss and graphile-worker from npm, with workers at every node. Needs Node.js 22.18 or later."""
+"""The job queues pg-boss and graphile-worker from npm, with workers at every node."""
 import shutil
 
-from harness import HERE, cached, expect, main, npm_install
+from harness import HERE, expect, main, npm_packages
 
 PACKAGES = ("pg@8", "pg-boss@12", "graphile-worker@0.18")
 JOBS = 120
@@ -11,7 +11,7 @@ JOBS = 120
 def queue(name):
     """A case: each job writes one row, so a job that runs twice or never shows in the table."""
     def case(servers):
-        packages = cached("queues", lambda folder: npm_install(folder, PACKAGES))
+        packages = npm_packages("queues", PACKAGES)
         folder = shutil.copytree(HERE / "node", servers.folder(packages), dirs_exist_ok=True)
         db = servers.sherd(name)
         db.psql("CREATE TABLE done (job int, worker int)")

@@ -1,9 +1,8 @@
 #!/usr/bin/python3
-"""Prisma, Mastra, Unleash and Vendure from npm, with concurrent requests at the default isolation level, none of which may fail.
-Needs Node.js 22.18 or later."""
+"""Prisma, Mastra, Unleash and Vendure from npm, with concurrent requests at the default isolation level, none of which may fail."""
 import shutil
 
-from harness import HERE, cached, free_port_range, main, npm_install
+from harness import HERE, free_port_range, main, npm_packages
 
 # Otherwise they report their use or look for updates, and Prisma downloads an engine that only its migrations need.
 OFFLINE = {"CHECKPOINT_DISABLE": "1", "PRISMA_SCHEMA_ENGINE_BINARY": "/bin/false", "MASTRA_TELEMETRY_DISABLED": "1",
@@ -22,7 +21,7 @@ def print_serialization_failures(db):
 
 def service(name, *packages, prepare=()):
     def case(servers):
-        installed = cached(name, lambda folder: npm_install(folder, packages))
+        installed = npm_packages(name, packages)
         folder = shutil.copytree(HERE / "node", servers.folder(installed), dirs_exist_ok=True)
         db = servers.sherd(name)
         if prepare:

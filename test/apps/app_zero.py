@@ -1,8 +1,8 @@
 #!/usr/bin/python3
-"""Zero's replicator from npm copies a database and follows its rows and its schema changes, as on PostgreSQL. Needs Node.js 22."""
+"""Zero's replicator from npm copies a database and follows its rows and its schema changes, as on PostgreSQL."""
 import shutil
 
-from harness import HERE, Database, Postgres, cached, expect, expect_same, main, npm_install
+from harness import HERE, Database, Postgres, expect, expect_same, main, npm_packages
 
 SCHEMA = """
 CREATE TYPE state AS ENUM ('open', 'closed');
@@ -13,13 +13,14 @@ INSERT INTO issue VALUES (1, 'first', 'open', '{a,b}', '2030-01-01 00:00+00'), (
 
 
 def zero(servers):
-    packages = cached("zero", lambda folder: npm_install(folder, ["@rocicorp/zero@1.9"]))
+    packages = npm_packages("zero", ["@rocicorp/zero@1.14"])
 
     def replicate(db, urls):
         folder = servers.folder(packages)
         shutil.copy(HERE / "node" / "zero.mjs", folder)
         db.psql(SCHEMA)
-        return db.run("node", "zero.mjs", *urls, cwd=folder, env={"DO_NOT_TRACK": "1", "OTEL_SDK_DISABLED": "true"}).splitlines()
+        env = {"DO_NOT_TRACK": "1", "OTEL_SDK_DISABLED": "true", "ZERO_LOG_LEVEL": "error"}
+        return db.run("node", "zero.mjs", *urls, cwd=folder, env=env).splitlines()
 
     postgres = Database(servers.enter_context(Postgres(["wal_level = logical", "default_transaction_isolation = 'read committed'"],
                                                        servers.major)).port, "app_zero")

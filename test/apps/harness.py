@@ -4,6 +4,8 @@ Packages are kept under build/apps (or SHERD_APPS), and fetched only when they a
 import argparse
 import contextlib
 import difflib
+import hashlib
+import json
 import os
 import pathlib
 import shutil
@@ -25,8 +27,6 @@ from server import await_that, expect, run_cases  # noqa: E402,F401
 CACHE = pathlib.Path(os.environ.get("SHERD_APPS", HERE.parent.parent / "build" / "apps"))
 # Natural Earth (naturalearthdata.com), which is in the public domain. scripts/install-packages.sh --tests unpacks it.
 NATURAL_EARTH = pathlib.Path(conda.ROOT, "natural-earth/usr/lib/python3/dist-packages/geopandas/datasets")
-if conda.is_installed("node"):  # Debian's is too old for most of these applications.
-    os.environ["PATH"] = f"{conda.bin_folder('node')}:{os.environ['PATH']}"
 
 
 def run(*command, env=None, **options):
@@ -148,10 +148,16 @@ def debian_files(package, release=None):
     return cached(f"debs/{release or ''}/{package}", install)
 
 
-def npm_install(folder, packages):
-    (folder / "package.json").write_text('{"private": true}')
-    run("npm", "install", "--ignore-scripts", "--no-package-lock", "--no-audit", "--no-fund", "--no-update-notifier",
-        *packages, cwd=folder)
+def npm_packages(name, packages, overrides=None):
+    """A folder in which they are installed; other versions get a new one. overrides: other versions of their dependencies."""
+    manifest = json.dumps({"private": True, "overrides": overrides or {}})
+
+    def install(folder):
+        (folder / "package.json").write_text(manifest)
+        run("npm", "install", "--ignore-scripts", "--no-package-lock", "--no-audit", "--no-fund", "--no-update-notifier",
+            *packages, cwd=folder)
+    versions = " ".join([manifest, *packages])
+    return cached(f"{name}-{hashlib.sha256(versions.encode()).hexdigest()[:8]}", install)
 
 
 def main(*cases):

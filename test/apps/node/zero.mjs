@@ -4,7 +4,7 @@ import { LogContext, consoleLogSink } from '@rocicorp/logger';
 import SQLite from '@rocicorp/zero-sqlite3';
 import postgres from 'postgres';
 
-const source = new URL('../../zero-cache/src/services/change-source/pg/change-source.js', import.meta.resolve('@rocicorp/zero'));
+const source = new URL('../../zero-cache/src/services/change-source/pg/change-source-init.js', import.meta.resolve('@rocicorp/zero'));
 const { initializePostgresChangeSource } = await import(source);
 const log = new LogContext('error', {}, consoleLogSink);
 const urls = process.argv.slice(2);
@@ -20,7 +20,8 @@ async function follow({ changeSource }, watermark) {
   for await (const [kind, change, position] of changes) {
     if (kind === 'data') {
       const table = change.relation ?? change.table ?? change.spec ?? change.id ?? change.relations?.[0];
-      print([change.tag, table?.name, change.key, change.new, change.column?.name]);
+      const isOwn = table?.name === 'replicas'; // Zero keys this table of its own by the time.
+      print([change.tag, table?.name, change.key, isOwn ? null : change.new, change.column?.name]);
       isDone ||= change.tag === 'insert' && table.name === 'done';
     } else if (kind === 'commit' && isDone) {
       acks.push(['status', { ack: true }, position]);

@@ -25,7 +25,7 @@ from server import await_that, expect, expect_text, run_cases
 
 CLIENTS = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "clients")
 JDBC = "/usr/share/java/postgresql.jar"
-NPM_PACKAGE = "pg-logical-replication@2.5.0"
+NPM_PACKAGE = "pg-logical-replication@2.7.0"
 
 
 def same(got, wanted):
