@@ -7,16 +7,8 @@
 #include <stdint.h>
 #include <string.h>
 
-/* Most slices are parts of a larger buffer, so AddressSanitizer does not see a read past their end.
- * With this attribute UBSan does. Only GCC's C compiler takes it before the count is declared. */
-#if defined(SHERD_ASAN) && !defined(__clang__) && !defined(__cplusplus)
-#define COUNTED_BY(count) [[gnu::counted_by(count)]]
-#else
-#define COUNTED_BY(count)
-#endif
-
 struct slice {
-    const uint8_t *data COUNTED_BY(len);
+    const uint8_t *data;
     size_t len;
 };
 
