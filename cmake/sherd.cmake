@@ -90,14 +90,15 @@ target_compile_options(sherd_flags INTERFACE
   -Wcast-align -Wwrite-strings -fno-omit-frame-pointer -fno-strict-aliasing
   -fstrict-flex-arrays=3 $<$<C_COMPILER_ID:GNU>:-Wtrampolines -Wbidi-chars=any>)
 # GCC 12 moves the two words of a slice or a datum as one vector, which stalls when they were just stored apart.
-target_compile_options(sherd_flags INTERFACE $<$<C_COMPILER_ID:GNU>:-fno-tree-slp-vectorize>)
+target_compile_options(sherd_flags INTERFACE $<$<AND:$<C_COMPILER_ID:GNU>,$<CONFIG:Release>>:-fno-tree-slp-vectorize>)
 # For files that put a local variable on a list. GCC does not see that it is taken off again.
 set(SHERD_LISTS_ON_STACK $<$<C_COMPILER_ID:GNU>:-Wno-dangling-pointer>)
 if(SHERD_WERROR)
   target_compile_options(sherd_flags INTERFACE -Werror)
 endif()
 if(SHERD_SANITIZE STREQUAL "address")
-  target_compile_options(sherd_flags INTERFACE -fsanitize=address,undefined -fno-sanitize-recover=undefined)
+  # The pattern makes a variable that is read before it is set fail in every run: as a pointer, a bool or a length.
+  target_compile_options(sherd_flags INTERFACE -fsanitize=address,undefined -fno-sanitize-recover=undefined -ftrivial-auto-var-init=pattern)
   target_link_options(sherd_flags INTERFACE -fsanitize=address,undefined)
   target_compile_definitions(sherd_flags INTERFACE SHERD_ASAN=1)
 elseif(SHERD_SANITIZE STREQUAL "thread")

@@ -34,9 +34,7 @@
 #include <set>
 
 extern "C" {
-#define _Noreturn [[noreturn]] /* NOLINT: C++ lacks this keyword of C. */
 #include "base/check.h"
-#undef _Noreturn
 }
 
 struct ldb;

@@ -9,13 +9,14 @@
 #include <stdbool.h>
 
 /* Prints file, line, expression and the message to the error log and ends the process. */
-_Noreturn void check_failed(const char *file, int line, const char *expr, const char *fmt, ...)
+[[noreturn]] void check_failed(const char *file, int line, const char *expr, const char *fmt, ...)
     __attribute__((format(printf, 4, 5)));
 /* The same for code that works for one client at a time: its CMakeLists.txt defines
  * SHERD_CLIENT_CODE. Where base/account.h allows it, that client's session ends, and the process
  * goes on. */
-_Noreturn void check_failed_for_client(const char *file, int line, const char *expr,
-                                       const char *fmt, ...) __attribute__((format(printf, 4, 5)));
+[[noreturn]] void check_failed_for_client(const char *file, int line, const char *expr,
+                                          const char *fmt, ...)
+    __attribute__((format(printf, 4, 5)));
 
 #ifdef SHERD_CLIENT_CODE
 #define CHECK_FAILED check_failed_for_client
@@ -44,6 +45,6 @@ _Noreturn void check_failed_for_client(const char *file, int line, const char *e
 #endif
 
 /* Ends the process: an error that must not be survived (a failed log write, no memory). */
-_Noreturn void fatal(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
+[[noreturn]] void fatal(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
 
 #endif
