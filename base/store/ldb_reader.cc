@@ -1012,9 +1012,7 @@ bool ldb_index_ends_with(const ldb_block *index, slice key)
 
 void ldb_warm_tables(leveldb::DB *db, const store_need *need, disk_mode pass)
 {
-    leveldb::ManyLookup(
-        db, [](void *, size_t, slice) { return true; }, nullptr)
-        .warm(*need, pass);
+    leveldb::ManyLookup(db, [](void *, size_t, slice) { return true; }, nullptr).warm(*need, pass);
 }
 
 store_file ldb_file_of(leveldb::Iterator *table_iterator)

@@ -251,7 +251,7 @@ Status Damage::check_part(const FileMetaData &file, store_scrub *pass, uint64_t 
     }
     const ldb_block *index = scrubbed_index_.get();
     uint32_t count = index != nullptr ? index->count : 0;
-    while (s.ok() && block<count && * io_budget> 0) {
+    while (s.ok() && block < count && *io_budget > 0) {
         Slice place = theirs(ldb_block_value(index, block));
         BlockHandle handle;
         handle.set_size(0);

@@ -75,7 +75,7 @@ static void release(struct shell *sh, struct held_output *held, struct destinati
     } else if (fwrite(text.data, 1, text.len, out) != text.len || fflush(out) != 0) {
         destination_take_write_error(sh, to, out, "the result");
     }
-    rewind(held->stream);
+    rewind(held->stream); // NOLINT(bugprone-unsafe-functions): in memory, this cannot fail
 }
 
 /* r stands on its first row if has_row is set. */

@@ -94,7 +94,7 @@ struct renames {
     struct rename {
         const char *then;
         char *now;
-    } * v;
+    } *v;
     int n, cap;
 };
 

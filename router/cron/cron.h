@@ -27,7 +27,7 @@ struct cron_jobs {
         const char *name, *schedule, *database; /* each may be empty */
         bool is_paused;
         char *role;
-    } * v;
+    } *v;
     size_t count;
 };
 struct status *cron_active_jobs(struct fiber *f, struct router *r, struct arena *a,

@@ -51,7 +51,7 @@ static struct status *describe(struct fiber *f, struct decoder *d, const Sherd__
         const char *type = c->declared == TYPE_BPCHAR         ? "character"
                            : c->declared == TYPE_BPCHAR_ARRAY ? "character[]"
                            : c->declared == TYPE_BIT          ? "bit"
-                           : c->declared == TYPE_BIT_ARRAY    ? "bit[]"
+                           : c->declared == TYPE_BIT_ARRAY ? "bit[]"
                                                            : type_shown(a, &d->io, c->declared, -1);
         c->type_name = arena_printf(a, " %s[%s]:", quote_name_in(&d->env, a, c->name), type);
     }

@@ -31,7 +31,7 @@ struct renames {
     struct rename {
         const char *then;
         char *now;
-    } * v;
+    } *v;
     int n, cap;
 };
 

@@ -359,7 +359,7 @@ struct listed_records {
     struct listed_record {
         struct slice key;
         const ProtobufCMessage *message;
-    } * v;
+    } *v;
     int n, cap;
 };
 

@@ -283,7 +283,7 @@ struct answers {
         const struct config_outside *rule;
         const char *refusal; /* or NULL, and then there is an identity */
         struct outside_identity identity;
-    } * v;
+    } *v;
     size_t count;
 };
 

@@ -27,7 +27,7 @@ struct admission {
     struct admission_rule {
         struct config_rule rule;
         unsigned number; /* in sql.access, from 1 */
-    } * rules;
+    } *rules;
     size_t rule_count;
     bool has_failed_bind;                  /* at the directory of any rule that was tried */
     const struct admission_rule *decisive; /* the one that the outcome is about, or NULL */

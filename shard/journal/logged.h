@@ -29,7 +29,7 @@ struct logged {              /* work.logged */
     struct logged_change {
         size_t offset;
         uint64_t seq;
-    } * items;
+    } *items;
     size_t count, cap;
 
     uint64_t spilled;     /* changes in chunks, undone ones included */

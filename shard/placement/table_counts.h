@@ -12,7 +12,7 @@ struct table_counts { /* begins zeroed */
     struct table_count {
         uint32_t table_id; /* 0: a free slot */
         uint32_t requests, writes;
-    } * slots;
+    } *slots;
     uint32_t used, cap; /* cap is 0 or a power of two */
 };
 

@@ -292,7 +292,7 @@ void wkb_put_hex(struct buf *out, struct slice bytes)
 {
     uint8_t *to = buf_extend(out, bytes.len * 2);
     for (size_t i = 0; i < bytes.len; i++) {
-        to[2 * i] = (uint8_t) "0123456789ABCDEF"[bytes.data[i] >> 4];
-        to[2 * i + 1] = (uint8_t) "0123456789ABCDEF"[bytes.data[i] & 15];
+        to[2 * i] = (uint8_t)"0123456789ABCDEF"[bytes.data[i] >> 4];
+        to[2 * i + 1] = (uint8_t)"0123456789ABCDEF"[bytes.data[i] & 15];
     }
 }

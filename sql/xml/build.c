@@ -87,8 +87,8 @@ static struct status *put_attribute_value(struct buf *out, struct slice text)
 static void put_hex(struct buf *out, struct slice bytes)
 {
     for (size_t at = 0; at < bytes.len; at++) {
-        buf_put_u8(out, (uint8_t) "0123456789ABCDEF"[bytes.data[at] >> 4]);
-        buf_put_u8(out, (uint8_t) "0123456789ABCDEF"[bytes.data[at] & 15]);
+        buf_put_u8(out, (uint8_t)"0123456789ABCDEF"[bytes.data[at] >> 4]);
+        buf_put_u8(out, (uint8_t)"0123456789ABCDEF"[bytes.data[at] & 15]);
     }
 }
 

@@ -31,12 +31,14 @@ EXEMPT_LIST = "test/tidy/lint-exempt.txt"
 DELETED = "-"
 CONSOLE = "server/console/web"
 NPM_TOOLS = "test/tidy/web"
+LLVM_SUFFIX = "-22"
+CLANG_FORMAT, CLANG_TIDY = "clang-format" + LLVM_SUFFIX, "clang-tidy" + LLVM_SUFFIX
 CLEAN_RESULTS = os.path.join(os.environ.get("XDG_CACHE_HOME") or os.path.expanduser("~/.cache"), "sherd-lint")
 # The static analyzer gives up on a function after this many steps. Its default, 225,000, costs five times as much.
 ANALYZER_STEPS = 30000
-# Each check of clang-tidy visits every declaration of the generated headers. These two would repeat the work of
-# misc-non-copyable-objects and bugprone-signed-char-misuse, and the next three look for constructs that C does not have.
-ALIAS_CHECKS = ["cert-fio38-c", "cert-str34-c"]
+# The analyzer does not know what C23's va_start() expands to, and would take every va_list for uninitialized.
+OLD_VA_START = "-D__builtin_c23_va_start=__builtin_va_start"
+# Each check of clang-tidy visits every declaration of the generated headers. These look for constructs that C does not have.
 CXX_CHECKS = ["misc-unused-using-decls", "bugprone-dangling-handle", "bugprone-sizeof-container"]
 RECENT_COMMITS, RECENT_FILES = 20, 30
 FINDING = re.compile(r"^(?P<path>[^\s:][^:]*):(?P<line>\d+):(?:\d+:)? (?P<what>.*)$")
@@ -125,7 +127,7 @@ class Linters:
             raise CannotLint(f"{command[0]} is not installed: run scripts/install-packages.sh --lint") from None
         output = done.stdout + done.stderr
         found = [(os.path.relpath(os.path.realpath(os.path.join(cwd, m["path"])), self.root), int(m["line"]),
-                  f"{os.path.basename(command[0])}: {m['what']}")
+                  f"{os.path.basename(command[0]).removesuffix(LLVM_SUFFIX)}: {m['what']}")
                  for m in map(FINDING.match, output.splitlines()) if m]
         if done.returncode != 0 and not (done.returncode in finding_statuses and found):
             raise CannotLint(f"{shlex.join(command)} ended with {done.returncode}:\n{output}")
@@ -156,7 +158,8 @@ class Linters:
                 yield from (os.path.relpath(path, self.root) for path in found[:1])
 
     def compiler_flags(self, path):
-        """The language and the preprocessor flags. A header takes those of the nearest source that includes it."""
+        """The language and the preprocessor flags, but no warnings or code options, of which clang lacks some.
+        A header takes those of the nearest source that includes it."""
         def nearness(source):
             shared_folders = len(os.path.commonpath([source, path]))
             includes_it = os.path.basename(path) in self.included_names(source)
@@ -169,7 +172,7 @@ class Linters:
         for word, following in zip(words, words[1:] + [""]):
             if word in ("-isystem", "-include"):
                 flags += [word, following]
-            elif word.startswith(("-I", "-D", "-U", "-std=", "-fno-access-control")):
+            elif word.startswith(("-I", "-D", "-U", "-std=", "--embed-dir=", "-fno-access-control")):
                 flags.append(word)
         return "c" if source.endswith(".c") else "c++", flags
 
@@ -183,7 +186,7 @@ class Linters:
         dialect, flags = self.compiler_flags(path)
         listing = subprocess.run(["cc", "-M", "-x", dialect, *flags, path], cwd=self.root, capture_output=True, text=True)
         inputs = [os.path.join(self.root, name) for name in shlex.split(listing.stdout.replace("\\\n", " "))[1:]]
-        inputs += [__file__, os.path.join(self.root, ".clang-tidy"), *filter(None, map(shutil.which, ("clang-tidy", "cppcheck")))]
+        inputs += [__file__, os.path.join(self.root, ".clang-tidy"), *filter(None, map(shutil.which, (CLANG_TIDY, "cppcheck")))]
         options = [flag.replace(self.build, "").replace(self.root, "") for flag in flags if flag.startswith("-") and flag[1] != "I"]
         options.append(self.is_deep(path))
         mark = os.path.join(CLEAN_RESULTS, hashlib.sha256(repr((path, options, [*map(self.checksum, inputs)])).encode()).hexdigest())
@@ -197,14 +200,15 @@ class Linters:
 
     def clang_format(self, paths):
         first_of_file = {}
-        for path, line, _ in self.run(["clang-format", "--dry-run", "-Werror", *paths]):
-            first_of_file.setdefault(path, (path, line, f"clang-format: the layout differs; run clang-format -i {path}"))
+        for path, line, _ in self.run([CLANG_FORMAT, "--dry-run", "-Werror", *paths]):
+            first_of_file.setdefault(path, (path, line, f"clang-format: the layout differs; run {CLANG_FORMAT} -i {path}"))
         return list(first_of_file.values())
 
     def clang_tidy(self, path):
         dialect, flags = self.compiler_flags(path)
-        skipped = ALIAS_CHECKS + (CXX_CHECKS if dialect == "c" else []) + ([] if self.is_deep(path) else ["clang-analyzer-*"])
-        found = self.run(["clang-tidy", "--quiet", "--checks=-" + ",-".join(skipped), path, "--", "-x", dialect, *flags, "-w",
+        skipped = (CXX_CHECKS if dialect == "c" else []) + ([] if self.is_deep(path) else ["clang-analyzer-*"])
+        found = self.run([CLANG_TIDY, "--quiet", "--checks=" + ",".join(f"-{name}" for name in skipped), path,
+                          "--", "-x", dialect, *flags, OLD_VA_START, "-w",
                           "-Xclang", "-analyzer-config", "-Xclang", f"max-nodes={ANALYZER_STEPS}"])
         # A file that does not compile was not analysed, wherever the error lies.
         return [(path, 1, f"{what} (at {where}:{line})") if "clang-diagnostic-error" in what and where != path else (where, line, what)

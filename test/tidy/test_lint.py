@@ -13,6 +13,30 @@ PROJECT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file
 EXEMPT_LIST = "test/tidy/lint-exempt.txt"
 UNUSED_IMPORT = "import os\n"
 BAD_HEADER = "#include <stdlib.h>\n\nstatic inline int number(const char *s)\n{\n    return atoi(s);\n}\n"
+C23 = """#include <stdarg.h>
+
+static const unsigned char data[] = {
+#embed <data>
+};
+
+enum side : unsigned char { LEFT, RIGHT };
+constexpr int FIRST = 0;
+
+[[nodiscard]] int pick(enum side side, const int *other)
+{
+    int a[2] = {};
+    return side == LEFT && other != nullptr ? data[FIRST] : a[1];
+}
+
+int first(int count, ...)
+{
+    va_list rest;
+    va_start(rest, count);
+    int value = va_arg(rest, int);
+    va_end(rest);
+    return value;
+}
+"""
 PLANTED = {
     ("base/layout.c", "clang-format"): "int  one(void) { return 1; }\n",
     ("base/convert.c", "clang-tidy"): BAD_HEADER,
@@ -61,6 +85,18 @@ class Lint(unittest.TestCase):
         self.assertEqual(len(os.listdir(f"{self.root}/.cache/sherd-lint")), 1)
         self.write("base/start.h", "#define START(a) 0\n")
         self.assertIn("base/first.c:6: cppcheck", self.lint(1, "base/first.c"))
+
+    def test_c23_is_analysed(self):
+        self.write("build/compile_commands.json", json.dumps(
+            [{"file": f"{self.root}/base/new.c",
+              "command": f"cc -std=gnu23 --embed-dir={self.root}/build -fzero-init-padding-bits=all -Wbidi-chars=any -c new.c"}]))
+        self.write("build/data", "ab")
+        self.write("base/new.c", C23)
+        self.lint(0, "base/new.c")
+        self.write("base/new.c", C23.replace("a[1]", "a[2]").replace("    va_end(rest);\n", ""))
+        output = self.lint(1, "base/new.c")
+        self.assertRegex(output, r"base/new.c:\d+: clang-tidy: .*VAList")
+        self.assertRegex(output, r"base/new.c:\d+: cppcheck: .*arrayIndexOutOfBounds")
 
     def test_each_linter_finds_what_was_planted(self):
         for (path, _), text in PLANTED.items():

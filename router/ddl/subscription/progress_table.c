@@ -15,7 +15,7 @@ struct found_rows {
     struct found_row {
         uint32_t number;
         struct slice message;
-    } * v;
+    } *v;
     int n, cap;
 };
 

@@ -12,7 +12,7 @@ struct misplaced {
     uint64_t seen_at_last;
     struct misplaced_range { /* of hidden keys; it may also have rows that are in place */
         int64_t first, last;
-    } * v;
+    } *v;
     int n, cap;
 };
 

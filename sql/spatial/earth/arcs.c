@@ -390,7 +390,7 @@ struct cover_test {
         struct cut {
             double chord; /* from the start of the arc */
             struct vec3 at;
-        } * v;
+        } *v;
         int n, cap;
     } cuts;
     bool is_covered;

@@ -68,7 +68,7 @@ static int64_t position_of(const struct grid *g, double v)
 {
     double position = floor(v * g->steps_a_unit) + (double)g->origin;
     int64_t last = (INT64_C(1) << g->bits) - 1;
-    return position < 0 ? 0 : position > (double)last ? last : (int64_t)position;
+    return position < 0 ? 0 : (position > (double)last ? last : (int64_t)position);
 }
 
 static z_code code_of(const struct grid *g, const int64_t position[])

@@ -310,7 +310,7 @@ static struct status *unsubscribe(struct fiber *f, struct client *c)
 
 static void finish(struct fiber *f, struct client *c)
 {
-    static struct status *(*const steps[])(struct fiber * f, struct client * c) = {
+    static struct status *(*const steps[])(struct fiber *f, struct client *c) = {
         subscribe, add_late_table, await_last_rows, unsubscribe};
     if (!version_has(meta_version(c->node->meta), FEATURE_SUBSCRIPTIONS)) {
         return;

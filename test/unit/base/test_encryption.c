@@ -310,7 +310,7 @@ static int tear_down(void **state)
     SCOPED_ARENA(a);
     stop();
     buf_deinit(&w.durable_keys);
-    /* NOLINTNEXTLINE(cert-env33-c) */
+    /* NOLINTNEXTLINE(bugprone-command-processor) */
     return system(arena_printf(a, "rm -rf '%s'", w.root));
 }
 
@@ -428,7 +428,7 @@ static void ingestion_may_come_at_any_step_of_a_conversion(void **state)
     struct conversion_progress progress = {0};
     for (int steps = 0; !progress.is_complete; steps++) {
         stop();
-        /* NOLINTNEXTLINE(cert-env33-c) */
+        /* NOLINTNEXTLINE(bugprone-command-processor) */
         assert_int_equal(system(arena_printf(a, "rm -r '%s'", w.data)), 0);
         memset(w.synced, 0, sizeof(w.synced));
         w.rows = 0;

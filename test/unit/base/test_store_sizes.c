@@ -55,7 +55,8 @@ static struct fixture {
 
 static void shell(char *command)
 {
-    ASSERT(system(command) == 0); // NOLINT(cert-env33-c): the commands are this file's own.
+    // NOLINTNEXTLINE(bugprone-command-processor): the commands are this file's own.
+    ASSERT(system(command) == 0);
     mem_free(command);
 }
 
@@ -508,6 +509,7 @@ static uint64_t read_calls(void)
     FILE *io = fopen("/proc/thread-self/io", "re");
     if (io == NULL) {
         skip();
+        return 0;
     }
     assert_true(fread(text, 1, sizeof(text) - 1, io) > 0);
     assert_int_equal(fclose(io), 0);

@@ -313,7 +313,7 @@ static void workers_miss_no_write_to_what_they_have_packed(struct fiber *f, void
 
 static void run(void **state)
 {
-    void (*const *body)(struct fiber * f, void *arg) = *state;
+    void (*const *body)(struct fiber *f, void *arg) = *state;
     struct world w = {0};
     world_init(&w);
     w.env.ahead = ahead_pool_create(w.loop, w.store, 256);

@@ -19,7 +19,7 @@ struct control_file {
     struct control_entry {
         char *name, *value;
         int line;
-    } * v;
+    } *v;
     int n, cap;
     bool is_utf8; /* Otherwise the encoding of the values is not known. */
 };
