@@ -7,6 +7,7 @@
  */
 #include "regex_internal.h"
 
+#include "base/check.h"
 #include "base/thread.h"
 
 struct cached_regex {
@@ -162,6 +163,7 @@ struct status *regex_open(struct regex_search *s, struct slice pattern,
     *s = (struct regex_search){.regex = cache_take(pattern, &options), .text = text};
     if (s->regex == NULL) {
         TRY(compile(pattern, options, &s->regex));
+        ASSERT(s->regex != NULL);
     }
     return s->regex->legacy != NULL ? NULL : regex_match_prepare(s);
 }

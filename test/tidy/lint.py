@@ -219,6 +219,8 @@ class Linters:
         # Generated and third-party headers are left out: they are most of the text, and cppcheck does without them.
         ours = [flag for flag in flags if flag.startswith("-D") or
                 (flag.startswith("-I" + self.root) and not flag.startswith("-I" + self.build))]
+        if dialect == "c":
+            ours += ["-Dconstexpr=const", "-Dnullptr=NULL"]  # It knows them only in C++.
         # returnDanglingLifetime takes the status that TRY() returns for the local variable whose address was an argument.
         found = self.run(["cppcheck", "--quiet", f"--language={dialect}", "--enable=warning,portability", "--inline-suppr",
                           "--suppress=returnDanglingLifetime", "--template={file}:{line}: {message} [{id}]", *ours, path])

@@ -20,12 +20,14 @@ static const unsigned char data[] = {
 };
 
 enum side : unsigned char { LEFT, RIGHT };
-constexpr int FIRST = 0;
+constexpr int TWO = 2;
 
-[[nodiscard]] int pick(enum side side, const int *other)
+[[nodiscard]] int pick(enum side side, const int *other);
+
+int pick(enum side side, const int *other)
 {
-    int a[2] = {};
-    return side == LEFT && other != nullptr ? data[FIRST] : a[1];
+    int a[TWO] = {};
+    return side == LEFT && other != nullptr ? data[0] : a[1];
 }
 
 int first(int count, ...)

@@ -509,7 +509,6 @@ static uint64_t read_calls(void)
     FILE *io = fopen("/proc/thread-self/io", "re");
     if (io == NULL) {
         skip();
-        return 0;
     }
     assert_true(fread(text, 1, sizeof(text) - 1, io) > 0);
     assert_int_equal(fclose(io), 0);
