@@ -246,7 +246,7 @@ static void values_put(struct buf *out, enum value_class c, const struct datum *
             out->len += 8;
         } else if (has_room && has_length && d->len > 0 && d->len <= VARINT_ONE_BYTE_MAX) {
             *p = (uint8_t)d->len;
-            memmove(p + 1, d->p, d->len); /* gcc makes a slow `rep movs` of a bounded memcpy() */
+            memcpy(p + 1, d->p, d->len);
             out->len += 1 + d->len;
         } else {
             value_put(out, c, d);

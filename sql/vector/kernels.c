@@ -1,5 +1,4 @@
-/* See kernels.h. This file is compiled with -O3 in every build, which vectorizes its loops.
- * The pragmas keep GCC from unrolling a loop over the lanes before it has vectorized it. */
+/* See kernels.h. This file is compiled with -O3 in every build, which vectorizes its loops. */
 #include "kernels.h"
 
 #include "value.h"
@@ -33,7 +32,6 @@ VECTOR_INLINE float stored_loop(enum kernel_sum sum, size_t width, const uint8_t
     float lanes[KERNEL_LANES] = {0};
     size_t i = 0;
     for (; i + KERNEL_LANES <= n; i += KERNEL_LANES) {
-#pragma GCC unroll 4
         for (size_t k = 0; k < KERNEL_LANES; k++) {
             lanes[k] += term(sum, stored_at(width, x, i + k), stored_at(width, y, i + k));
         }
@@ -76,7 +74,6 @@ VECTOR_INLINE float coded_loop(enum kernel_sum sum, const uint8_t *floats, const
     float lanes[KERNEL_LANES] = {0};
     size_t i = 0;
     for (; i + KERNEL_LANES <= n; i += KERNEL_LANES) {
-#pragma GCC unroll 4
         for (size_t k = 0; k < KERNEL_LANES; k++) {
             lanes[k] += coded_pair(sum, floats, codes, n, i + k, low, step);
         }
