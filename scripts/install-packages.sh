@@ -22,7 +22,6 @@ tests=(ansible-core haproxy iproute2 nftables python3-asyncpg python3-cryptograp
 apps=(ruby-activerecord ruby-pg php-cli php-intl php-mbstring php-pgsql php-xml odbc-postgresql libodbc2)
 lint=(clang-format-22 clang-tidy-22 cppcheck flake8 mypy shellcheck ansible-lint)
 package=(patchelf)
-command -v npm >/dev/null || { lint+=(npm); package+=(npm); } # A Node.js from elsewhere brings its own.
 fuzz=(clang-22 llvm-22 libclang-rt-22-dev)
 upgrades=(gcc-12 g++-12)
 arm64=(binutils-aarch64-linux-gnu qemu-user-static)
