@@ -89,6 +89,8 @@ target_compile_options(sherd_flags INTERFACE
   -Wvla -Wformat=2 -Wimplicit-fallthrough -Wundef -Wpointer-arith
   -Wcast-align -Wwrite-strings -fno-omit-frame-pointer -fno-strict-aliasing
   -fstrict-flex-arrays=3 $<$<C_COMPILER_ID:GNU>:-Wtrampolines -Wbidi-chars=any>)
+# clang ignores the comments that mark uthash's fall-throughs, and objects to an enum constant in a floating-point expression.
+target_compile_options(sherd_flags INTERFACE $<$<C_COMPILER_ID:Clang>:-Wno-implicit-fallthrough -Wno-enum-float-conversion>)
 # GCC moves the two words of a slice or a datum as one vector, which stalls when they were just stored apart.
 target_compile_options(sherd_flags INTERFACE $<$<AND:$<C_COMPILER_ID:GNU>,$<CONFIG:Release>>:-fno-tree-slp-vectorize>)
 # For files that put a local variable on a list. GCC does not see that it is taken off again.
