@@ -1,17 +1,17 @@
 /* Extensions in the system catalogs. pg_dump leaves out what pg_depend calls a member of one. */
 #include "ddl/extension.h"
 
+#include "base/scoped.h"
 #include "catalog/comments.h"
 #include "catalog/dependency.h"
 #include "catalog/extensions/extension_members.h"
-#include "catalog/search_objects.h"
 #include "catalog/extensions/extension_row_types.h"
 #include "catalog/opclass.h"
-#include "base/scoped.h"
-#include "sql/spatial/reference.h"
-#include "sql/sql_json.h"
-#include "system_packages.h"
 #include "catalog/routine_names.h"
+#include "catalog/search_objects.h"
+#include "sql/calls.h"
+#include "sql/spatial/reference.h"
+#include "system_packages.h"
 
 enum {
     CLASS_OF_FUNCTIONS = 1255,
@@ -40,8 +40,7 @@ bool member_is_listed(const struct row_maker *m, uint32_t member)
 
 bool function_is_listed(const struct row_maker *m, const struct func_def *f)
 {
-    return f->since <= env_postgres_version(&m->x->env) && !func_is_sql_json(f) &&
-           !(f->name[0] >= 'A' && f->name[0] <= 'Z') && /* It stands for syntax. */
+    return f->since <= env_postgres_version(&m->x->env) && !func_is_internal(f) &&
            member_is_listed(m, f->id);
 }
 

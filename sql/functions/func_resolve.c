@@ -11,7 +11,6 @@
 #include "base/check.h"
 #include "sql/extension.h"
 #include "sql/signature.h"
-#include "sql/sql_json.h"
 
 enum { CANDIDATES_MAX = 256 };
 
@@ -584,10 +583,27 @@ static bool resolve_as_cast(struct slice name, type_oid arg, const struct func_d
     return true;
 }
 
+/* It is a rule and not a flag of the row, so that a new function is internal unless it is public in
+ * PostgreSQL or in an extension. The names with _pg_ belong to PostgreSQL's information schema. */
+bool func_is_internal(const struct func_def *f)
+{
+    if (f->id < FUNC_ID_CAST_IO || extension_of(f->id) != EXTENSION_NONE ||
+        text_has_prefix(f->name, "_pg_")) {
+        return false;
+    }
+    bool is_open = is_polymorphic(f->result);
+    for (int i = 0; i < f->nargs; i++) {
+        is_open |= is_polymorphic(f->args[i]) || f->args[i] == TYPE_RECORD;
+    }
+    return is_open || (f->name[0] >= 'A' && f->name[0] <= 'Z') || f->id <= FUNC_ID_OID_INT4;
+}
+
+static_assert(EXTENSION_END < 32, "the last bit of a set of extensions is FUNC_INTERNAL_BIT");
+
 static bool is_among(uint32_t extensions, const struct func_def *f)
 {
     enum extension e = f->id < EXTENSION_FIRST_NUMBER ? EXTENSION_NONE : extension_of(f->id);
-    return (extensions & EXTENSION_BIT(e)) != 0;
+    return (extensions & (func_is_internal(f) ? FUNC_INTERNAL_BIT : EXTENSION_BIT(e))) != 0;
 }
 
 struct status *func_resolve(struct slice name, const type_oid *args, int nargs, bool star,
@@ -609,9 +625,6 @@ struct status *func_resolve_in(uint32_t extensions, struct slice name, const typ
     int n = 0;
     bool exists = false, has_starred = false;
     for (const struct func_def *f = func_first(name, false); f != NULL; f = func_next(f, false)) {
-        if ((f->id >= FUNC_ID_CAST_IO && f->id <= FUNC_ID_OID_INT4) || func_is_sql_json(f)) {
-            continue; /* only casts and other syntax lead there */
-        }
         if (!is_among(extensions, f)) {
             continue;
         }

@@ -4,7 +4,7 @@ import re
 
 # No query can call these. Type functions that pg_proc lists without arguments are only there to be named by pg_type.
 UNCALLABLE = re.compile(r"""(\w+(recv|in|out|send))\(\)
-    | (cast_(array\w*|io) | collated_\w+ | relabel | int4_oid | oid_int4 | make_row | range_make | sherd_current_of)\(.*  # internal
+    | collated_\w+\(.*  # internal
     | (\w+_trigger(_column)? | pg_event_trigger_table_\w+ | pg_extension_config_dump)\(.*  # only in triggers and scripts
     | (lo_import | lo_export | pg_conf_load_time)\(.*  # not supported
     | has_(server|foreign_data_wrapper)_privilege\(.*text,\ text\)  # There are no such objects.

@@ -21,6 +21,7 @@
 #include "catalog/collation.h"
 #include "collate.h"
 #include "comparison.h"
+#include "extension_call.h"
 #include "parameters.h"
 #include "record.h"
 #include "row_address.h"
@@ -375,7 +376,9 @@ static struct status *call_built_in(struct analyzer *z, const char *name, int na
         types[i] = args[i]->type;
     }
     const struct func_def *f;
-    TRY(at(z, resolve_func(z, NULL, slice_str(name), types, nargs, false, &f, want, &result),
+    TRY(at(z,
+           extension_resolve(z, NULL, slice_str(name), is_implied, types, nargs, false, &f, want,
+                             &result),
            location));
     struct expr **copy = ARENA_ARRAY(z->a, struct expr *, nargs + 1);
     for (int i = 0; i < nargs; i++) {

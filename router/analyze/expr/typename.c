@@ -266,7 +266,7 @@ struct status *resolve_func(struct analyzer *z, const char *schema, struct slice
                             type_oid *out_args, type_oid *out_result)
 {
     struct status *st =
-        extension_resolve(z, schema, name, args, nargs, star, out, out_args, out_result);
+        extension_resolve(z, schema, name, false, args, nargs, star, out, out_args, out_result);
     bool is_unknown = st != NULL && strcmp(st->sqlstate, "42883") == 0;
     bool is_many = st != NULL && strcmp(st->sqlstate, "42725") == 0;
     if (is_unknown || is_many) {

@@ -17,3 +17,15 @@ select concat(variadic 1);
 select format(f, variadic string_to_array(a, ',')) from (values ('%s|%s', 'p,q'), ('%s', 'r'), ('x', null)) x(f, a);
 select json_build_array(variadic array[1, 2]), json_build_object(variadic array['a', '1']);
 select sum(variadic array[1]);
+-- The functions behind syntax trust their arguments' types, so no name leads to them.
+select composite_make(1);
+select pg_catalog.composite_make(1.5);
+select collated_unpack(12345678);
+select range_make(1, 2);
+select "XMLELEMENT"('a', array['b', 'c'], array['d']);
+select x.composite_make from (select 1 a) x;
+create operator ### (leftarg = int8, rightarg = int8, function = composite_make);
+create aggregate leaking(int8) (sfunc = composite_make, stype = int8);
+select count(*) from pg_proc where proname in ('composite_make', 'collated_unpack', 'make_row', 'array_set_at');
+create function composite_make(int) returns int language sql as 'select $1 + 1';
+select composite_make(1);
