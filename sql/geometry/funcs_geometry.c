@@ -3,6 +3,7 @@
 #include "figure.h"
 
 #include "base/turn.h"
+#include "extremes.h"
 
 /* Defines a function whose n leading arguments are figures, f[0] and f[1] in its body. */
 #define FIGURES(name, n)                                                                           \
@@ -214,9 +215,9 @@ FIGURES(fn_box_common, 2)
     bool meets = false;
     TRY(figures_meet(f, f + 1, &meets));
     *out = DATUM_NULL;
-    return meets ? put_box(ctx, (struct point){fmin(x.high.x, y.high.x), fmin(x.high.y, y.high.y)},
-                           (struct point){fmax(x.low.x, y.low.x), fmax(x.low.y, y.low.y)}, out)
-                 : NULL;
+    struct point high = {lesser_of(y.high.x, x.high.x), lesser_of(y.high.y, x.high.y)};
+    struct point low = {greater_of(y.low.x, x.low.x), greater_of(y.low.y, x.low.y)};
+    return meets ? put_box(ctx, high, low, out) : NULL;
 }
 
 /* The points of both, as the call's type: box(p, q), line(p, q), bound_box(), path + path. */

@@ -5,6 +5,7 @@
 #include "figure.h"
 
 #include "base/turn.h"
+#include "extremes.h"
 
 #include <stdlib.h>
 
@@ -23,8 +24,8 @@ bool points_are_same(struct point p, struct point q)
 /* Not hypot(), whose last digit differs from PostgreSQL's. */
 double points_distance(struct point p, struct point q)
 {
-    double dx = fabs(p.x - q.x), dy = fabs(p.y - q.y), longer = fmax(dx, dy);
-    double ratio = fmin(dx, dy) / longer;
+    double dx = fabs(p.x - q.x), dy = fabs(p.y - q.y), longer = greater_of(dx, dy);
+    double ratio = lesser_of(dx, dy) / longer;
     return isfinite(dx) && isfinite(dy) && longer > 0 ? longer * sqrt(1 + ratio * ratio)
                                                       : hypot(dx, dy);
 }
@@ -176,7 +177,7 @@ struct box figure_box(const struct figure *f)
     for (int i = 1; i < f->n; i++) {
         p = f->points[i];
         b = (struct box){{higher(b.high.x, p.x), higher(b.high.y, p.y)},
-                         {fmin(b.low.x, p.x), fmin(b.low.y, p.y)}};
+                         {lesser_of(b.low.x, p.x), lesser_of(b.low.y, p.y)}};
     }
     return b;
 }

@@ -10,6 +10,7 @@
   tasks     only router/jobs/task.c counts background fibers, and only it and the front end start them
   locale    libsherd calls nothing that follows the program's locale in reading text
   waits     no timed wait follows the wall clock
+  zeros     geometry calls nothing that may return either of 0 and -0
   symbols   no two of the static libraries libsherd_*.a below --libs define the same global symbol
 
 Each finding is one line, "path:line: what". The exit status is 1 when there is any.
@@ -167,6 +168,13 @@ def check_waits(path, lines):
             find(path, number, "may wait by the wall clock: use pthread_cond_clockwait() or sem_clockwait() with CLOCK_MONOTONIC")
 
 
+def check_zeros(path, lines):
+    is_geometry = path.startswith(("sql/geometry/", "sql/spatial/")) and path != "sql/geometry/extremes.h"
+    for number, line in enumerate(lines if is_geometry else [], 1):
+        if re.search(r"\bfm(in|ax)f?\(", line):
+            find(path, number, "the sign of a zero would depend on the compiler: see sql/geometry/extremes.h")
+
+
 def check_folders(paths):
     modules = {}
     for path in paths:
@@ -214,6 +222,7 @@ def check(root, libs):
         check_tasks(path, lines)
         check_locale(path, lines)
         check_waits(path, lines)
+        check_zeros(path, lines)
     check_tests(root, paths)
     check_folders(paths)
     check_readme(root)
@@ -238,6 +247,7 @@ def self_test(root):
         ("client/sdk/planted.c", "strcasecmp(a, b);\n", "follows the program's locale"),
         ("base/planted_wait.c", "sem_timedwait(&s, &until);\n", "may wait by the wall clock"),
         ("base/planted_wait.cc", "changed.wait_for(lock, time);\n", "may wait by the wall clock"),
+        ("sql/spatial/planted.c", "low = fmin(low, x);\n", "the sign of a zero"),
         ("base/README.md", None, "no README.md"),
     ]
     clean = set(check(root, None))

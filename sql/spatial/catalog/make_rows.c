@@ -4,6 +4,8 @@
  * It writes the EPSG and ESRI systems of PROJ's database as the first rows of spatial_ref_sys, in the
  * form that reference.c reads. That takes seconds, which CREATE EXTENSION must not.
  */
+#include "../../geometry/extremes.h"
+
 #include <math.h>
 #include <proj.h>
 #include <stdbool.h>
@@ -60,9 +62,10 @@ static double overlap(struct area a, struct area b)
 {
     double width = 0;
     for (int turn = -FULL_TURN; turn <= FULL_TURN; turn += FULL_TURN) {
-        width += fmax(0, fmin(a.east, b.east + turn) - fmax(a.west, b.west + turn));
+        width +=
+            greater_of(0, lesser_of(a.east, b.east + turn) - greater_of(a.west, b.west + turn));
     }
-    return width * fmax(0, fmin(a.north, b.north) - fmax(a.south, b.south));
+    return width * greater_of(0, lesser_of(a.north, b.north) - greater_of(a.south, b.south));
 }
 
 /* Adds the operation's parameters to `values`. Returns false if it is not made of Helmert shifts. The
@@ -138,7 +141,7 @@ static void put_shift(FILE *rows, PJ_CONTEXT *proj, const PJ *crs, struct datum 
     struct area area = area_of(proj, crs);
     double most = 0;
     for (int i = 0; i < d->count; i++) {
-        most = fmax(most, overlap(area, d->shifts[i].area));
+        most = greater_of(most, overlap(area, d->shifts[i].area));
     }
     const struct shift *best = NULL;
     for (const struct shift *s = d->shifts; s < d->shifts + d->count; s++) {

@@ -4,6 +4,7 @@
  */
 #include "func_rows_earth.h"
 
+#include "geometry/extremes.h"
 #include "spatial/column_type.h"
 #include "spatial/geos/operations.h"
 #include "surface.h"
@@ -38,14 +39,15 @@ static struct region region_of(const struct sphere_box *box)
         }
         meridians[i] = vec3_unit((struct vec3){{corner.v[0], corner.v[1], 0}});
         for (int j = 0; j < i; j++) {
-            least_cosine = fmin(least_cosine, vec3_dot(meridians[i], meridians[j]));
+            least_cosine = lesser_of(least_cosine, vec3_dot(meridians[i], meridians[j]));
         }
         corner = vec3_unit(corner);
         sum = vec3_add(sum, 1, corner);
-        lowest = fmin(lowest, corner.v[2]);
-        highest = fmax(highest, corner.v[2]);
+        lowest = lesser_of(lowest, corner.v[2]);
+        highest = greater_of(highest, corner.v[2]);
     }
-    return (struct region){surface_place(vec3_unit(sum)), degrees(acos(fmax(least_cosine, -1))),
+    return (struct region){surface_place(vec3_unit(sum)),
+                           degrees(acos(greater_of(least_cosine, -1))),
                            degrees(asin(highest) - asin(lowest))};
 }
 
@@ -58,7 +60,7 @@ static const char *projection_for(struct arena *a, struct region r)
         return y > 0 ? "+proj=laea +lat_0=90 +lon_0=-40" : "+proj=laea +lat_0=-90 +lon_0=0";
     }
     if (r.width < 6) {
-        return arena_printf(a, "+proj=utm +zone=%d%s", (int)fmin(floor((x + 180) / 6) + 1, 60),
+        return arena_printf(a, "+proj=utm +zone=%d%s", (int)lesser_of(floor((x + 180) / 6) + 1, 60),
                             y < 0 ? " +south" : "");
     }
     double latitude = floor(y / 30) * 30 + 15;

@@ -2,6 +2,7 @@
 #include "missing_grids.h"
 
 #include "base/mem.h"
+#include "geometry/extremes.h"
 
 #include <math.h>
 
@@ -128,7 +129,7 @@ const char *missing_grid_at(const struct missing_grids *m, struct vertex v)
     (void)m->lib->proj_errno_reset(m->to_degrees);
     double error = INFINITY; /* of the best method that PROJ can use */
     for (const struct method *x = m->v; x < m->v + m->n; x++) {
-        error = x->missing == NULL && applies_at(x, at) ? fmin(error, x->error) : error;
+        error = x->missing == NULL && applies_at(x, at) ? lesser_of(error, x->error) : error;
     }
     const struct method *better = NULL;
     for (const struct method *x = m->v; error > ERROR_TOLERATED && x < m->v + m->n; x++) {

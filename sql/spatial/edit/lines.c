@@ -1,6 +1,7 @@
 /* The editors that add and remove vertices, and positions along a line as fractions of its length. */
 #include "edit.h"
 
+#include "geometry/extremes.h"
 #include "planar.h"
 
 #include <stdlib.h>
@@ -216,7 +217,7 @@ struct segmenter {
 
 static double count_pieces(const struct segmenter *s, const struct geom *line, size_t i)
 {
-    return fmax(1, ceil(segment_length(line, i) / s->longest));
+    return greater_of(1, ceil(segment_length(line, i) / s->longest));
 }
 
 static struct status *segmentize(struct geom *line, void *arg)

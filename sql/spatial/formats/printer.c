@@ -1,6 +1,7 @@
 /* See printer.h. */
 #include "printer.h"
 
+#include "geometry/extremes.h"
 #include "spatial/wkt.h"
 
 #include <math.h>
@@ -37,8 +38,8 @@ static void widen_z(const struct geom *g, struct extent *e)
         if (geom_has_parts(g)) {
             widen_z(&g->parts[i], e);
         } else {
-            e->low[2] = fmin(e->low[2], geom_vertex(g, i).z);
-            e->high[2] = fmax(e->high[2], geom_vertex(g, i).z);
+            e->low[2] = lesser_of(e->low[2], geom_vertex(g, i).z);
+            e->high[2] = greater_of(e->high[2], geom_vertex(g, i).z);
         }
     }
 }

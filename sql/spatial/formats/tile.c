@@ -2,6 +2,7 @@
 #include "tile.h"
 
 #include "func_rows_formats.h"
+#include "geometry/extremes.h"
 #include "printer.h"
 #include "spatial/edit/edit.h"
 #include "spatial/edit/planar.h"
@@ -42,9 +43,9 @@ FUNC(fn_tile_envelope)
     /* A margin may reach across the date line, but not around the world or beyond a pole. */
     bool is_too_wide = 1 + 2 * margin > count;
     struct extent e = {.low = {is_too_wide ? b.xmin : b.xmin + width * (x - margin),
-                               fmax(b.ymin, b.ymax - height * (y + 1 + margin))},
+                               greater_of(b.ymax - height * (y + 1 + margin), b.ymin)},
                        .high = {is_too_wide ? b.xmax : b.xmin + width * (x + 1 + margin),
-                                fmin(b.ymax, b.ymax - height * (y - margin))},
+                                lesser_of(b.ymax, b.ymax - height * (y - margin))},
                        .srid = bounds.form.srid};
     return tile_encode_rectangle(ctx->arena, &e, out);
 }

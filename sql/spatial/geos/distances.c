@@ -1,6 +1,7 @@
 /* Distances in the plane, and the points and lines that realize them. */
 #include "func_rows_geos.h"
 
+#include "geometry/extremes.h"
 #include "pair.h"
 
 #include <math.h>
@@ -238,7 +239,7 @@ static struct status *give_similarity(struct eval_ctx *ctx, const struct datum *
     double n = (double)j->x.vertices * pieces, m = (double)j->y.vertices * pieces;
     j->numbers[0] = fraction != NULL ? *fraction : 0;
     if (is_frechet) { /* GEOS allocates a table of all pairs, and fills it by recursion. */
-        TRY(arena_reserve(p.arena, (size_t)fmin(n * m * FRECHET_BYTES_A_PAIR, 1e18)));
+        TRY(arena_reserve(p.arena, (size_t)lesser_of(n * m * FRECHET_BYTES_A_PAIR, 1e18)));
         j->stack_bytes = (size_t)(n + m) * FRECHET_STACK_A_VERTEX;
     }
     TRY(geos_job_run(j, is_frechet ? step_frechet : step_hausdorff));

@@ -5,6 +5,7 @@
 #include "locate.h"
 
 #include "base/check.h"
+#include "geometry/extremes.h"
 
 #include <float.h>
 #include <math.h>
@@ -68,7 +69,7 @@ static struct y_range range_of_both(struct y_range a, struct y_range b)
 
 static struct status *make_tree(struct subject *s, struct ring *r)
 {
-    if (fmax(fmax(-r->box.xmin, r->box.xmax), fmax(-r->box.ymin, r->box.ymax)) >
+    if (greater_of(greater_of(-r->box.xmin, r->box.xmax), greater_of(-r->box.ymin, r->box.ymax)) >
         GEOS_MAGNITUDE_MAX) {
         return geom_error("the magnitude of a coordinate is above 1e100");
     }

@@ -21,6 +21,7 @@
  */
 #include "sql/spatial/index.h"
 
+#include "geometry/extremes.h"
 #include "spatial/earth/sphere.h"
 #include "spatial/geography.h"
 #include "sql/spatial/typmod.h"
@@ -148,9 +149,9 @@ static struct status *add_ring(struct geom *run, void *place)
     struct place *p = place;
     struct geom_box box;
     if (geom_box_of(run, &box)) {
-        p->box =
-            (struct sphere_box){{fmin(p->box.low[0], box.xmin), fmin(p->box.low[1], box.ymin)},
-                                {fmax(p->box.high[0], box.xmax), fmax(p->box.high[1], box.ymax)}};
+        p->box = (struct sphere_box){
+            {lesser_of(p->box.low[0], box.xmin), lesser_of(p->box.low[1], box.ymin)},
+            {greater_of(p->box.high[0], box.xmax), greater_of(p->box.high[1], box.ymax)}};
         p->tag = isnan(box.xmin) ? TAG_NOT_FINITE : p->tag;
     }
     return NULL;
@@ -310,7 +311,7 @@ struct status *cell_search_create(struct arena *a, type_oid type, int32_t typmod
 struct status *cell_search_reach(const struct cell_search *s, enum spatial_use use, double distance,
                                  double *out)
 {
-    distance = isnan(distance) ? INFINITY : fmax(distance, 0);
+    distance = isnan(distance) ? INFINITY : greater_of(distance, 0);
     if (s->grid == &space) {
         TRY(geography_reach(s->place.srid, use != SPATIAL_DISTANCE, distance, &distance));
     }

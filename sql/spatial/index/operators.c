@@ -4,6 +4,7 @@
  */
 #include "func_rows_index.h"
 
+#include "geometry/extremes.h"
 #include "spatial/earth/sphere.h"
 
 #include <float.h>
@@ -65,8 +66,8 @@ BOX_OPERATOR(overabove, datum_bool(a.ymin >= b.ymin))
 
 static double box_distance(const struct geom_box *a, const struct geom_box *b)
 {
-    double x = fmax(fmax(a->xmin - b->xmax, b->xmin - a->xmax), 0);
-    double y = fmax(fmax(a->ymin - b->ymax, b->ymin - a->ymax), 0);
+    double x = greater_of(greater_of(a->xmin - b->xmax, b->xmin - a->xmax), 0);
+    double y = greater_of(greater_of(a->ymin - b->ymax, b->ymin - a->ymax), 0);
     return isunordered(a->xmin, b->xmin) ? FLT_MAX : sqrt(x * x + y * y);
 }
 
@@ -93,8 +94,8 @@ static void widen_z_and_m(const struct geom *g, struct z_and_m *box)
             continue;
         }
         struct vertex v = geom_vertex(g, i);
-        *box = (struct z_and_m){{fmin(box->low[0], v.z), fmin(box->low[1], v.m)},
-                                {fmax(box->high[0], v.z), fmax(box->high[1], v.m)}};
+        *box = (struct z_and_m){{lesser_of(box->low[0], v.z), lesser_of(box->low[1], v.m)},
+                                {greater_of(box->high[0], v.z), greater_of(box->high[1], v.m)}};
     }
 }
 

@@ -712,4 +712,8 @@
 {"round", 2, {{"float8", "2.5"}, {"int4", "1"}}, NULL, NULL, "42883", "function round(double precision, integer) does not exist"},
 {"op:=", 2, {{"int4", "1"}, {"text", "a"}}, NULL, NULL, "42883", "operator does not exist: integer = text"},
 {"op:+", 2, {{"bool", "t"}, {"bool", "t"}}, NULL, NULL, "42883", "operator does not exist: boolean + boolean"},
+/* Of 0 and -0, a box keeps the one that release 1.0.0-rc.1 has stored in indexes. */
+{"box", 2, {{"point", "(0,-0)"}, {"point", "(0,0)"}}, "box", "(0,0),(0,0)", NULL, NULL},
+{"box_intersect", 2, {{"box", "(0,-0),(-0,0)"}, {"box", "(-0,0),(-0,-0)"}}, "box", "(0,0),(-0,0)", NULL, NULL},
+{"composite_make", 1, {{"int4", "1"}}, NULL, NULL, "42883", "function composite_make(integer) does not exist"},
     /* clang-format on */
