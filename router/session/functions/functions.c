@@ -889,14 +889,11 @@ static int by_name(const void *name, const void *function)
     return strcmp(name, ((const struct session_function *)function)->name);
 }
 
-struct status *session_function(struct session *s, const struct plan_env *env,
-                                const struct func_def *func, const struct datum *args, int nargs,
-                                struct arena *a, struct datum *out)
+/* Inlined, its large frame would be on the stack once for each level of a recursive routine. */
+__attribute__((noinline)) static struct status *
+built_in_function(struct session *s, const struct plan_env *env, const struct func_def *func,
+                  const struct datum *args, int nargs, struct arena *a, struct datum *out)
 {
-    s->function_calls++;
-    if (routine_of(func) != NULL) {
-        return routine_evaluate(s, routine_of(func), args, a, out);
-    }
     if (func == &spatial_reference_function) {
         return reference_row(&(struct session_call){s, env, func, args, nargs, a, out});
     }
@@ -952,4 +949,13 @@ struct status *session_function(struct session *s, const struct plan_env *env,
         return status_new(UNSUPPORTED, "function %s() is not supported", func->name);
     }
     return NULL;
+}
+
+struct status *session_function(struct session *s, const struct plan_env *env,
+                                const struct func_def *func, const struct datum *args, int nargs,
+                                struct arena *a, struct datum *out)
+{
+    s->function_calls++;
+    return routine_of(func) != NULL ? routine_evaluate(s, routine_of(func), args, a, out)
+                                    : built_in_function(s, env, func, args, nargs, a, out);
 }
