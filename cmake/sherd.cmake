@@ -8,10 +8,13 @@ foreach(language C CXX)
   set(id ${CMAKE_${language}_COMPILER_ID})
   if(NOT CMAKE_${language}_COMPILER_VERSION VERSION_GREATER_EQUAL "${oldest_${id}}" OR NOT oldest_${id})
     message(FATAL_ERROR "sherd needs GCC ${oldest_GNU} or later, but ${CMAKE_${language}_COMPILER} is version "
-      "${CMAKE_${language}_COMPILER_VERSION}. Put a newer gcc and g++ first in PATH, or name them in CC and CXX. "
-      "Then delete ${CMAKE_BINARY_DIR}, which remembers its compiler.")
+      "${CMAKE_${language}_COMPILER_VERSION}. Delete ${CMAKE_BINARY_DIR}, which remembers its compiler. "
+      "Then scripts/check-tools.sh tells whether the one in PATH is new enough.")
   endif()
 endforeach()
+
+# Libraries are the system's. CMake would also search its own folder, where conda-forge's CMake has another OpenSSL, libcurl and so on.
+set(CMAKE_SYSTEM_PREFIX_PATH /usr/local /usr /)
 
 include(CheckLinkerFlag)
 find_package(PkgConfig REQUIRED)
@@ -83,12 +86,13 @@ add_compile_options($<$<C_COMPILER_ID:GNU>:-fzero-init-padding-bits=all>)
 
 add_library(sherd_flags INTERFACE)
 target_compile_definitions(sherd_flags INTERFACE _GNU_SOURCE $<$<COMPILE_LANGUAGE:CXX>:_GLIBCXX_ASSERTIONS>)
+# C++ gets no strict flexible arrays, because LevelDB's skip list ends in an array that is declared with one element.
 target_compile_options(sherd_flags INTERFACE
   -Wall -Wextra -Wshadow -Wconversion -Wno-sign-conversion
   $<$<COMPILE_LANGUAGE:C>:-Wstrict-prototypes -Wmissing-prototypes>
   -Wvla -Wformat=2 -Wimplicit-fallthrough -Wundef -Wpointer-arith
   -Wcast-align -Wwrite-strings -fno-omit-frame-pointer -fno-strict-aliasing
-  -fstrict-flex-arrays=3 $<$<C_COMPILER_ID:GNU>:-Wtrampolines -Wbidi-chars=any>)
+  $<$<COMPILE_LANGUAGE:C>:-fstrict-flex-arrays=3> $<$<C_COMPILER_ID:GNU>:-Wtrampolines -Wbidi-chars=any>)
 # clang ignores the comments that mark uthash's fall-throughs, and objects to an enum constant in a floating-point expression.
 target_compile_options(sherd_flags INTERFACE $<$<C_COMPILER_ID:Clang>:-Wno-implicit-fallthrough -Wno-enum-float-conversion>)
 # GCC moves the two words of a slice or a datum as one vector, which stalls when they were just stored apart.

@@ -28,6 +28,7 @@ require g++ 16 "${cxx_compiler[@]}" -dumpversion
 require CMake 4.4 cmake --version
 [ "$*" != --node ] || require Node.js 26 node --version
 [ ${#problems[@]} -gt 0 ] || exit 0
+[ -z "${CC:-}${CXX:-}" ] || problems+=("(The variables CC and CXX choose the compilers. Unset them to use those in PATH.)")
 
 cat >&2 <<END
 sherd needs:

@@ -8,6 +8,7 @@ cd "$(dirname "$0")/.."
 seconds=${1:-30}
 [ $# -gt 0 ] && shift
 build=${SHERD_FUZZ_BUILD:-build/fuzz}
+scripts/check-tools.sh
 [ -n "${SHERD_FUZZ_BUILD:-}" ] || scripts/install-packages.sh --fuzz
 [ -f "$build/build.ninja" ] || cmake --preset fuzz -B "$build" >/dev/null
 targets=("$@")

@@ -9,6 +9,7 @@ root=$(cd "$(dirname "$0")/.." && pwd)
 build=${SHERD_LINT_BUILD:-}
 if [ -z "$build" ] && [ "${1:-}" != --follow-moves ]; then
     build=$root/build/release
+    "$root/scripts/check-tools.sh" --node
     "$root/scripts/install-packages.sh" --lint
     log=$(cd "$root" && cmake --preset release 2>&1 && cmake --build "$build" --target sherd_api_proto sherd_release 2>&1) ||
         { echo "$log"; exit 2; }

@@ -54,6 +54,7 @@ case ${1:-} in
     mkdir -p build
     exec {lock}>build/tsan.lock # Parts may run side by side, but only one of them builds at a time.
     flock "$lock"
+    scripts/check-tools.sh
     cmake --preset tsan >/dev/null
     [ "${1:-}" != --part ] || set -- -R "^($(default_tests | sed -n "$2~$3p" | paste -sd'|'))$"
     [ $# -gt 0 ] || set -- -j 2 -R "^($(default_tests | paste -sd'|'))$"
