@@ -251,6 +251,20 @@ def sliding_frames(server):
         expect(wrong == [(0, 400)], f"{frame}: {wrong}")
 
 
+def a_thousand_levels(server):
+    """docs/reference/limits.md. Frames are largest with link-time optimization, as in the packages."""
+    conn = server.connect()
+    run(conn, """CREATE FUNCTION depth(n int) RETURNS int LANGUAGE sql AS
+                 'SELECT CASE WHEN n = 0 THEN 0 ELSE 1 + depth(n - 1) END FROM t WHERE id = 1';
+                 CREATE TABLE links (n int);
+                 CREATE FUNCTION next_link() RETURNS trigger LANGUAGE plpgsql AS
+                 'BEGIN IF NEW.n > 0 THEN INSERT INTO links VALUES (NEW.n - 1); END IF; RETURN NEW; END';
+                 CREATE TRIGGER link BEFORE INSERT ON links FOR EACH ROW EXECUTE FUNCTION next_link()""")
+    run(conn, "INSERT INTO links VALUES (1000)")
+    reached = run(conn, "SELECT depth(1000), count(*) FROM links")
+    expect(reached == [(1000, 1001)], f"a function and a trigger: {reached}")
+
+
 def main():
     wanted = [a for a in sys.argv[1:] if a != "--all"]
     with Server(values={"sql.session_memory_mb": 400}).start() as server:
@@ -260,7 +274,7 @@ def main():
         cases += [(name, sweep(server, name, make)) for name, make in CONSTRUCTS.items()]
         cases += [(name, is_stopped(server, sql)) for name, sql in LONG_WORK.items()]
         cases += [("stacked objects", lambda: stacked_objects(server)), ("sliding frames", lambda: sliding_frames(server)),
-                  ("memory", memory_is_bounded)]
+                  ("a thousand levels", lambda: a_thousand_levels(server)), ("memory", memory_is_bounded)]
         code = run_cases([c for c in cases if not wanted or c[0] in wanted])
         expect(server.is_up() and server.metric("sherd_sessions_lost_total") == 0, f"a session or the server has ended:\n{server.text()}")
     return code

@@ -182,18 +182,6 @@ def calls_can_be_stopped(c):
     check(query(conn, "SELECT tree(3), current_setting('application_name')"), [(8, "outside")], "afterwards")
 
 
-def a_thousand_levels(c):
-    """docs/reference/limits.md. Frames are largest with link-time optimization, as in the packages."""
-    conn = c.connect()
-    query(conn, "CREATE TABLE one AS SELECT 1 AS step; CREATE TABLE chain (n int)")
-    query(conn, function("depth(n int) RETURNS int", "SELECT CASE WHEN n = 0 THEN 0 ELSE step + depth(n - 1) END FROM one"))
-    query(conn, """CREATE FUNCTION next_link() RETURNS trigger LANGUAGE plpgsql AS
-                   'BEGIN IF NEW.n > 0 THEN INSERT INTO chain VALUES (NEW.n - 1); END IF; RETURN NEW; END';
-                   CREATE TRIGGER link BEFORE INSERT ON chain FOR EACH ROW EXECUTE FUNCTION next_link()""")
-    query(conn, "INSERT INTO chain VALUES (1000)")
-    check(query(conn, "SELECT depth(1000), count(*) FROM chain"), [(1000, 1001)], "a function and a trigger")
-
-
 def large_calls(c):
     conn = c.connect()
     numbers = range(1, 101)
@@ -240,8 +228,8 @@ def transaction_numbers(c):
 
 def main(only):
     with Cluster(len(NODES)) as c:
-        for test in (plans, large_calls, calls_can_be_stopped, a_thousand_levels, uncommitted_is_private, new_names_everywhere,
-                     changes_side_by_side, temporary_functions, databases, conflicts_are_retried, replaced_everywhere, transaction_numbers):
+        for test in (plans, large_calls, calls_can_be_stopped, uncommitted_is_private, new_names_everywhere, changes_side_by_side,
+                     temporary_functions, databases, conflicts_are_retried, replaced_everywhere, transaction_numbers):
             if not only or test.__name__ in only:
                 test(c)
                 print(f"{test.__name__}: ok", flush=True)
