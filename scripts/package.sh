@@ -13,12 +13,7 @@ grep -qx VERSION_CODENAME=bookworm /etc/os-release ||
 scripts/install-packages.sh
 cmake/spatial/geos.sh --compile
 SHERD_LTO=ON scripts/build.sh release
-# Whoever can create that folder on a host could run code in the server.
-if readelf --dynamic build/release/bin/{sherdd,sherd} build/release/lib/{libsherd.so,sherd/spatial/*} | grep -E 'Library r\w*path: .*[[:]/' >&2; then
-    echo "These programs would search a folder of this machine for libraries, so no package was made. The compiler or LDFLAGS adds" \
-         "that path. Use the compiler of scripts/install-tools.sh, and delete build/release." >&2
-    exit 1
-fi
+scripts/check-search-paths.sh build/release/bin/{sherdd,sherd} build/release/lib/{libsherd.so,sherd/spatial/*}
 cpack --config build/release/CPackConfig.cmake
 if [ "$*" != --deb ]; then
     scripts/install-packages.sh --package

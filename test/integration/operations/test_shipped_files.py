@@ -140,7 +140,14 @@ def old_tools(to):
         expect(code == 1 and "Node.js 26 or later" in message and "gcc" not in message, f"{command}: {message}")
 
 
+def absolute_search_path_is_refused(to):
+    check = ROOT / "scripts/check-search-paths.sh"
+    sh(to, f"echo 'int main() {{}}' >p.c; cc p.c -o near '-Wl,-rpath,$ORIGIN'; cc p.c -o far '-Wl,-rpath,$ORIGIN:/opt/lib'; {check} near")
+    expect("far would search $ORIGIN:/opt/lib" in sh(to, f"{check} near far 2>&1 || true"), "the path is not named")
+    sh(to, f"! {check} far && ! {check} missing")
+
+
 if __name__ == "__main__":
     with tempfile.TemporaryDirectory() as top:
-        cases = (debian_packages, tarball, newer_runtime_is_refused, server_runtime, old_tools)
+        cases = (debian_packages, tarball, newer_runtime_is_refused, server_runtime, old_tools, absolute_search_path_is_refused)
         sys.exit(run_cases([(fn.__name__, lambda fn=fn: fn(tempfile.mkdtemp(dir=top))) for fn in cases]))

@@ -1,0 +1,13 @@
+#!/usr/bin/env bash
+# Fails if a program or library would search an absolute path for libraries. Whoever can create that folder on a host could run
+# code in the server.
+#   scripts/check-search-paths.sh FILE...
+set -euo pipefail
+for file in "$@"; do
+    path=$(readelf --dynamic "$file" | sed -n 's/.*Library r.*path: \[\(.*\)\]$/\1/p')
+    if [[ :$path == *:/* ]]; then
+        echo "$file would search $path for libraries on every host, so it must not be shipped. The compiler or LDFLAGS adds" \
+             "that path. Use the compiler of scripts/install-tools.sh, and delete build/release." >&2
+        exit 1
+    fi
+done
