@@ -255,7 +255,7 @@ static struct func_def func_of(const struct plan_env *env, struct arena *a,
                          .result = result,
                          .nargs = 1,
                          .args = {TYPE_ANY}};
-    if (func_is_named(d->name)) {
+    if (func_is_named(d->name) || func_first_internal(slice_str(d->name)) != NULL) {
         f.name = arena_printf(a, "%s.%s", schema_name(env->catalog, d->schema_id), d->name);
     }
     return f;

@@ -161,11 +161,7 @@ const struct func_names *func_names(const struct func_def *f)
 
 const struct func_def *func_overload(struct slice name, const struct func_def *after)
 {
-    const struct func_def *f = after == NULL ? func_first(name, false) : func_next(after, false);
-    while (f != NULL && func_is_internal(f)) {
-        f = func_next(f, false);
-    }
-    return f;
+    return after == NULL ? func_first(name, false) : func_next(after, false);
 }
 
 bool func_is_named(const char *name)

@@ -603,7 +603,7 @@ static_assert(EXTENSION_END < 32, "the last bit of a set of extensions is FUNC_I
 static bool is_among(uint32_t extensions, const struct func_def *f)
 {
     enum extension e = f->id < EXTENSION_FIRST_NUMBER ? EXTENSION_NONE : extension_of(f->id);
-    return (extensions & (func_is_internal(f) ? FUNC_INTERNAL_BIT : EXTENSION_BIT(e))) != 0;
+    return (extensions & EXTENSION_BIT(e)) != 0;
 }
 
 struct status *func_resolve(struct slice name, const type_oid *args, int nargs, bool star,
@@ -624,7 +624,9 @@ struct status *func_resolve_in(uint32_t extensions, struct slice name, const typ
     struct candidate c[CANDIDATES_MAX];
     int n = 0;
     bool exists = false, has_starred = false;
-    for (const struct func_def *f = func_first(name, false); f != NULL; f = func_next(f, false)) {
+    const struct func_def *f =
+        (extensions & FUNC_INTERNAL_BIT) != 0 ? func_first_internal(name) : NULL;
+    for (f = f != NULL ? f : func_first(name, false); f != NULL; f = func_next(f, false)) {
         if (!is_among(extensions, f)) {
             continue;
         }

@@ -522,7 +522,15 @@ static const struct func_def *find_from(uint16_t link, struct slice key, bool is
 
 const struct func_def *func_first(struct slice name, bool is_operator)
 {
-    return find_from(heads[is_operator ? 1 : 0][bucket_of(name)], name, is_operator);
+    const struct func_def *f =
+        find_from(heads[is_operator ? 1 : 0][bucket_of(name)], name, is_operator);
+    return f != NULL && func_is_internal(f) ? NULL : f;
+}
+
+const struct func_def *func_first_internal(struct slice name)
+{
+    const struct func_def *f = find_from(heads[0][bucket_of(name)], name, false);
+    return f != NULL && func_is_internal(f) ? f : NULL;
 }
 
 const struct func_def *func_next(const struct func_def *f, bool is_operator)

@@ -19,14 +19,14 @@ void extension_needed(struct analyzer *z, uint32_t member)
 }
 
 struct status *extension_resolve(struct analyzer *z, const char *schema, struct slice name,
-                                 bool is_own_name, const type_oid *args, int nargs, bool star,
+                                 bool with_internal, const type_oid *args, int nargs, bool star,
                                  const struct func_def **out, type_oid *out_args,
                                  type_oid *out_result)
 {
     uint32_t set = schema == NULL                       ? extensions_of_types(args, nargs)
                    : extension_is_system_schema(schema) ? EXTENSION_BIT(EXTENSION_NONE)
                                                         : 0;
-    set |= is_own_name ? FUNC_INTERNAL_BIT : 0;
+    set |= with_internal ? FUNC_INTERNAL_BIT : 0;
     struct status *st = func_resolve_in(set, name, args, nargs, star, out, out_args, out_result);
     uint32_t more =
         st != NULL ? extensions_reached(z->env, extensions_offering(name, false), schema, false)

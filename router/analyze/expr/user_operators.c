@@ -9,6 +9,7 @@
 #include "catalog/text_rules.h"
 #include "collate.h"
 #include "extension_call.h"
+#include "sql/calls.h"
 
 #include <stdlib.h>
 
@@ -44,6 +45,18 @@ static struct status *built_in_apply(struct analyzer *z, const struct func_def *
     return NULL;
 }
 
+/* Operators, aggregates and casts that were made up to release 1.0.0-rc.1 may name an internal function. */
+static struct status *need_public(const struct func_def *f)
+{
+    if (!func_is_internal(f)) {
+        return NULL;
+    }
+    return status_hint(
+        status_sql(DENIED, "42501", "function %s is internal, and cannot be called", f->name),
+        "Drop the operator, aggregate or cast that names it, and create that again with another "
+        "function.");
+}
+
 struct status *function_apply(struct analyzer *z, uint32_t oid, int nargs, struct expr **args,
                               int location, struct expr **out)
 {
@@ -56,6 +69,7 @@ struct status *function_apply(struct analyzer *z, uint32_t oid, int nargs, struc
     if (f == NULL || nargs > f->nargs) {
         return status_sql(NOT_FOUND, "42883", "function with OID %u does not exist", oid);
     }
+    TRY(need_public(f));
     if (z->env->is_sealed) {
         TRY(sealed_check_function(f));
     }
@@ -303,6 +317,7 @@ struct status *user_operator_any(struct analyzer *z, const char *name, struct ex
         type_array(taken[1]) == 0) {
         return unsupported(z, location, "ANY or ALL with this operator");
     }
+    TRY(r != NULL ? NULL : need_public(func_by_id(function)));
     TRY(coerce(z, left, taken[0], -1, CAST_IMPLICIT, &args[0]));
     TRY(coerce(z, array, type_array(taken[1]), -1, CAST_IMPLICIT, &args[1]));
     *out = expr_bool(z->a, EXPR_ANY_ARRAY, 2, args);

@@ -10,6 +10,7 @@
  */
 #include "routines.h"
 
+#include "analyze/expr/extension_call.h"
 #include "analyze/expr/record.h"
 #include "analyze/rights.h"
 #include "catalog/extension.h"
@@ -316,16 +317,18 @@ bool is_stored_text(const struct plan_env *env)
     return !is_being_bound && (env->view != NULL || env->is_stored_text);
 }
 
+/* A text that was stored with the name of an internal function must fail, and not call a user's. */
 static bool fits_built_in(struct analyzer *z, const struct call_args *c)
 {
     const struct func_def *f = NULL;
     type_oid want[ROUTINE_ARGS_MAX];
     type_oid result = 0;
     if (c->has_names || c->is_spread) {
-        return c->schema == NULL && func_is_named(c->name);
+        return c->schema == NULL &&
+               (func_is_named(c->name) || func_first_internal(slice_str(c->name)) != NULL);
     }
-    return !status_consume(
-        resolve_func(z, c->schema, slice_str(c->name), c->types, c->n, false, &f, want, &result));
+    return !status_consume(extension_resolve(z, c->schema, slice_str(c->name), true, c->types, c->n,
+                                             false, &f, want, &result));
 }
 
 struct status *routine_resolve(struct analyzer *z, const struct call_args *c, bool with_outputs,

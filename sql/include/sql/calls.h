@@ -27,9 +27,11 @@ const struct func_names *func_names(const struct func_def *f);
 /* Whether only the analyzer may call it, for some syntax. Such a function relies on getting the types
  * that the syntax gives it, so no name in a user's statement must lead to it. */
 bool func_is_internal(const struct func_def *f);
+/* No other lookup by name finds one. The functions of one name are all internal, or none is. */
+const struct func_def *func_first_internal(struct slice name);
 /* Adds the internal functions to the set of extensions that func_resolve_in() searches. */
 constexpr uint32_t FUNC_INTERNAL_BIT = UINT32_C(1) << 31;
-/* The functions of one name that are not internal, one after the other; NULL at the end. */
+/* The functions of one name, one after the other; NULL at the end. */
 const struct func_def *func_overload(struct slice name, const struct func_def *after);
 
 /* RANGE ... PRECEDING and FOLLOWING: the type of the offset for a column of this type; 0: none. */

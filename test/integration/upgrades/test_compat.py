@@ -219,8 +219,7 @@ def covering_indexes():
         check(c, release, 1)
 
 
-def branches():
-    release = "branches-0.10.0"
+def one_node(release):
     with Stored(release, "one-node.tar.xz", nodes=1) as c:
         c.connect_retry(1)
         check(c, release, 1)
@@ -443,7 +442,8 @@ if __name__ == "__main__":
     cases.append(("the encrypted data of 01a3210f", encrypted_data))
     cases.append(("the slots and the text search of 0.9.1", slots_and_text_search))
     cases.append(("the covering indexes of 0.10.0", covering_indexes))
-    cases.append(("the branches of 0.10.0", branches))
+    cases.append(("the branches of 0.10.0", lambda: one_node("branches-0.10.0")))
+    cases.append(("the internal calls of 1.0.0-rc.1", lambda: one_node("internal-calls-1.0.0-rc.1")))
     cases.append(("the archive and the large catalog change of 0.11.0", archives))
     cases.append(("the added extensions of 0.11.0", extensions))
     cases.append(("the mirror and the hole of format 14", repairs))

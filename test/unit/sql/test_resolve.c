@@ -261,7 +261,9 @@ static void every_row_of_the_table_is_sound(void **state)
         if (f->op != NULL) {
             assert_true(f->nargs == 1 || f->nargs == 2);
         }
-        const struct func_def *hit = func_first(slice_str(f->name), false);
+        struct slice name = slice_str(f->name);
+        const struct func_def *hit =
+            func_is_internal(f) ? func_first_internal(name) : func_first(name, false);
         while (hit != NULL && hit != f) {
             hit = func_next(hit, false);
         }

@@ -29,3 +29,7 @@ create aggregate leaking(int8) (sfunc = composite_make, stype = int8);
 select count(*) from pg_proc where proname in ('composite_make', 'collated_unpack', 'make_row', 'array_set_at');
 create function composite_make(int) returns int language sql as 'select $1 + 1';
 select composite_make(1);
+select oid::regproc from pg_proc where proname = 'composite_make';
+select composite_make(variadic array[1]);
+create type range_make as range (subtype = int4);
+select range_make(1, 2)::text;

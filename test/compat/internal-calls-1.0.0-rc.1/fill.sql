@@ -1,0 +1,10 @@
+create role u login; grant create on schema public to u;
+create table po(id int primary key, l int[]); insert into po values (1,'{1}'),(2,'{2}');
+create policy p on po using (array_subscript(l,1)>1);
+alter table po enable row level security; grant select on po to u;
+create view w as select array_subscript(l,1) from po;
+create aggregate ag3(int)(sfunc=int4pl,stype=int,finalfunc=composite_make);
+create operator @#@ (rightarg=int,function=composite_make);
+create operator ### (leftarg=anyarray,rightarg=int,function=array_subscript);
+create function array_slice(a text, n int) returns text language sql as 'select left(a,n)';
+create view mine as select array_slice('abc',2);
