@@ -45,16 +45,25 @@ static struct status *built_in_apply(struct analyzer *z, const struct func_def *
     return NULL;
 }
 
-/* Operators, aggregates and casts that were made up to release 1.0.0-rc.1 may name an internal function. */
-static struct status *need_public(const struct func_def *f)
+/* Refuses the built-in functions that only work with what the analyzer adds to their calls. Objects
+ * that were made up to release 1.0.0-rc.1 may name an internal one. */
+static struct status *need_plain_call(const struct func_def *f)
 {
-    if (!func_is_internal(f)) {
-        return NULL;
+    if (func_is_internal(f)) {
+        return status_hint(
+            status_sql(DENIED, "42501", "function %s is internal, and cannot be called", f->name),
+            "Drop the operator, aggregate or cast that names it, and create that again with "
+            "another function.");
     }
-    return status_hint(
-        status_sql(DENIED, "42501", "function %s is internal, and cannot be called", f->name),
-        "Drop the operator, aggregate or cast that names it, and create that again with another "
-        "function.");
+    if (f->result == TYPE_RECORD || func_takes_definitions(f)) {
+        return status_hint(
+            status_new(
+                UNSUPPORTED,
+                "an operator, aggregate or cast cannot call function %s, which returns a record",
+                f->name),
+            "Create a SQL function that calls it, and name that instead.");
+    }
+    return NULL;
 }
 
 struct status *function_apply(struct analyzer *z, uint32_t oid, int nargs, struct expr **args,
@@ -69,7 +78,7 @@ struct status *function_apply(struct analyzer *z, uint32_t oid, int nargs, struc
     if (f == NULL || nargs > f->nargs) {
         return status_sql(NOT_FOUND, "42883", "function with OID %u does not exist", oid);
     }
-    TRY(need_public(f));
+    TRY(need_plain_call(f));
     if (z->env->is_sealed) {
         TRY(sealed_check_function(f));
     }
@@ -317,7 +326,7 @@ struct status *user_operator_any(struct analyzer *z, const char *name, struct ex
         type_array(taken[1]) == 0) {
         return unsupported(z, location, "ANY or ALL with this operator");
     }
-    TRY(r != NULL ? NULL : need_public(func_by_id(function)));
+    TRY(r != NULL ? NULL : need_plain_call(func_by_id(function)));
     TRY(coerce(z, left, taken[0], -1, CAST_IMPLICIT, &args[0]));
     TRY(coerce(z, array, type_array(taken[1]), -1, CAST_IMPLICIT, &args[1]));
     *out = expr_bool(z->a, EXPR_ANY_ARRAY, 2, args);

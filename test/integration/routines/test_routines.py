@@ -182,6 +182,15 @@ def calls_can_be_stopped(c):
     check(query(conn, "SELECT tree(3), current_setting('application_name')"), [(8, "outside")], "afterwards")
 
 
+def operators_of_records(c):
+    """These built-in functions expect a further argument from the analyzer."""
+    conn = c.connect()
+    query(conn, "CREATE OPERATOR ### (LEFTARG = text, RIGHTARG = text, FUNCTION = pg_input_error_info)")
+    query(conn, "CREATE OPERATOR ### (RIGHTARG = json, FUNCTION = json_to_record)")
+    expect("0A000", lambda: query(conn, "SELECT 'a'::text ### 'int4'::text"))
+    expect("0A000", lambda: query(conn, "SELECT ### '{}'::json"))
+
+
 def large_calls(c):
     conn = c.connect()
     numbers = range(1, 101)
@@ -229,7 +238,7 @@ def transaction_numbers(c):
 def main(only):
     with Cluster(len(NODES)) as c:
         for test in (plans, large_calls, calls_can_be_stopped, uncommitted_is_private, new_names_everywhere, changes_side_by_side,
-                     temporary_functions, databases, conflicts_are_retried, replaced_everywhere, transaction_numbers):
+                     temporary_functions, databases, conflicts_are_retried, replaced_everywhere, transaction_numbers, operators_of_records):
             if not only or test.__name__ in only:
                 test(c)
                 print(f"{test.__name__}: ok", flush=True)

@@ -229,7 +229,11 @@ static void no_function_stumbles_over_extreme_values(void **state)
                 known = known && args[k] != NULL;
             }
             if (known) {
-                struct expr *e = expr_call(a, f, f->result, f->nargs, args);
+                int nargs = f->nargs;
+                if (func_columns(f) != NULL) { /* The analyzer adds the number of a column. */
+                    args[nargs++] = value(a, "int4", round % 2 == 0 ? "0" : "1");
+                }
+                struct expr *e = expr_call(a, f, f->result, nargs, args);
                 if (f->result == TYPE_ANYARRAY || f->result == TYPE_ANYCOMPATIBLEARRAY) {
                     e->type = TYPE_INT4_ARRAY;
                 } else if (type_find(f->result) == NULL) {
