@@ -4,7 +4,7 @@
 #   scripts/check-search-paths.sh FILE...
 set -euo pipefail
 for file in "$@"; do
-    path=$(readelf --dynamic "$file" | sed -n 's/.*Library r.*path: \[\(.*\)\]$/\1/p')
+    path=$(LC_ALL=C readelf --dynamic "$file" | sed -n 's/.*Library r.*path: \[\(.*\)\]$/\1/p')
     if [[ :$path == *:/* ]]; then
         echo "$file would search $path for libraries on every host, so it must not be shipped. The compiler or LDFLAGS adds" \
              "that path. Use the compiler of scripts/install-tools.sh, and delete build/release." >&2
