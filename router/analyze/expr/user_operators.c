@@ -326,13 +326,16 @@ struct status *user_operator_any(struct analyzer *z, const char *name, struct ex
         type_array(taken[1]) == 0) {
         return unsupported(z, location, "ANY or ALL with this operator");
     }
-    TRY(r != NULL ? NULL : need_plain_call(func_by_id(function)));
     TRY(coerce(z, left, taken[0], -1, CAST_IMPLICIT, &args[0]));
     TRY(coerce(z, array, type_array(taken[1]), -1, CAST_IMPLICIT, &args[1]));
+    if (r == NULL) { /* The built-in function must accept what a single call would give it. */
+        struct expr *operands[] = {expr_null(z->a, taken[0], -1), expr_null(z->a, taken[1], -1)};
+        TRY(function_apply(z, function, 2, operands, location, out));
+    }
     *out = expr_bool(z->a, EXPR_ANY_ARRAY, 2, args);
     (*out)->func = r != NULL ? &r->func : func_with_search_rules(z->env, func_by_id(function));
     routine_uses_right(z->env, function);
     (*out)->negate = is_all;
     (*out)->location = location;
-    return NULL;
+    return r == NULL ? collate_node(z, out) : NULL;
 }

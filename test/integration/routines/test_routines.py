@@ -182,13 +182,17 @@ def calls_can_be_stopped(c):
     check(query(conn, "SELECT tree(3), current_setting('application_name')"), [(8, "outside")], "afterwards")
 
 
-def operators_of_records(c):
-    """These built-in functions expect a further argument from the analyzer."""
+def operators_over_built_ins(c):
+    """A built-in function gets no call from an operator that the analyzer would not make for its name."""
     conn = c.connect()
     query(conn, "CREATE OPERATOR ### (LEFTARG = text, RIGHTARG = text, FUNCTION = pg_input_error_info)")
     query(conn, "CREATE OPERATOR ### (RIGHTARG = json, FUNCTION = json_to_record)")
     expect("0A000", lambda: query(conn, "SELECT 'a'::text ### 'int4'::text"))
     expect("0A000", lambda: query(conn, "SELECT ### '{}'::json"))
+    query(conn, "CREATE OPERATOR ### (LEFTARG = numrange, RIGHTARG = bigint, FUNCTION = range_contains_elem)")
+    expect("42804", lambda: query(conn, "SELECT numrange(1, 3) ### ANY (ARRAY[2::bigint])"))
+    query(conn, "CREATE OPERATOR <<<< (LEFTARG = text, RIGHTARG = text, FUNCTION = text_lt)")
+    check(query(conn, """SELECT 'a' COLLATE "en-x-icu" <<<< ANY (ARRAY['B'])"""), [(True,)], "the collation")
 
 
 def large_calls(c):
@@ -238,7 +242,7 @@ def transaction_numbers(c):
 def main(only):
     with Cluster(len(NODES)) as c:
         for test in (plans, large_calls, calls_can_be_stopped, uncommitted_is_private, new_names_everywhere, changes_side_by_side,
-                     temporary_functions, databases, conflicts_are_retried, replaced_everywhere, transaction_numbers, operators_of_records):
+                     temporary_functions, databases, conflicts_are_retried, replaced_everywhere, transaction_numbers, operators_over_built_ins):
             if not only or test.__name__ in only:
                 test(c)
                 print(f"{test.__name__}: ok", flush=True)
