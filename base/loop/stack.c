@@ -52,7 +52,7 @@
 #ifdef SHERD_TSAN
 #define LARGE_LIMIT_BYTES (1 * MB) /* ThreadSanitizer aborts above 65,535 frames. */
 #else
-#define LARGE_LIMIT_BYTES (8 * MB)
+#define LARGE_LIMIT_BYTES (10 * MB) /* A level of a trigger takes up to 8.5 kB, and 1,000 must fit. */
 #endif
 
 static const struct {

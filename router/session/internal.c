@@ -369,9 +369,7 @@ static struct status *run_trigger_as(struct fiber *f, struct session *s, struct 
     return st;
 }
 
-/* Inlined, its frame would be on the stack once for each level of every recursive trigger. */
-__attribute__((noinline)) struct status *internal_run_trigger(struct fiber *f, struct session *s,
-                                                              struct routine_call *call)
+struct status *internal_run_trigger(struct fiber *f, struct session *s, struct routine_call *call)
 {
     if (internal_of(s)->statement.skips_statement_triggers && s->frame == NULL &&
         (call->trigger->trigger->flags & TRIGGER_ROW) == 0) {
