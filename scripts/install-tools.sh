@@ -17,7 +17,7 @@ if ! command -v micromamba >/dev/null; then
     exit 1
 fi
 folder=$(realpath --canonicalize-missing "$1")
-[[ $folder != *[[:space:]]* ]] || { echo "GCC cannot link from \"$folder\". Choose a folder without a space in its path." >&2; exit 2; }
+[[ $folder != *[[:space:]:]* ]] || { echo "The tools cannot run from \"$folder\". Choose a path without a space or a colon." >&2; exit 2; }
 mkdir -p "$folder/bin"
 
 # environment NAME PROGRAM ARGUMENT...: after Ctrl-C, micromamba removes the files again and ends with 0. So the program must run too.
