@@ -242,7 +242,8 @@ def transaction_numbers(c):
 def main(only):
     with Cluster(len(NODES)) as c:
         for test in (plans, large_calls, calls_can_be_stopped, uncommitted_is_private, new_names_everywhere, changes_side_by_side,
-                     temporary_functions, databases, conflicts_are_retried, replaced_everywhere, transaction_numbers, operators_over_built_ins):
+                     temporary_functions, databases, conflicts_are_retried, replaced_everywhere, transaction_numbers,
+                     operators_over_built_ins):
             if not only or test.__name__ in only:
                 test(c)
                 print(f"{test.__name__}: ok", flush=True)
