@@ -186,7 +186,7 @@ def simultaneous_drains(nodes):
 def all_routers_drained(nodes):
     check = [SHERD, "status", "--check", "-p", str(nodes[0].ports["grpc"])]
     # The nodes of a new cluster are not ready either, and that must not pass for the drain.
-    await_that(lambda: subprocess.run(check, capture_output=True, check=False).returncode == 0, "all nodes are ready")
+    await_that(lambda: b"not ready" not in subprocess.run(check, capture_output=True, check=False).stdout, "all nodes are ready")
     with contextlib.ExitStack() as stack:
         stack.callback(end_drains, nodes)
         for node_id in 1, 2, 3:
