@@ -25,7 +25,7 @@ struct fiber;
 
 enum fiber_stack {
     FIBER_STACK_SMALL, /* 1 MB: request handlers, a shard's filters, background work */
-    FIBER_STACK_LARGE, /* 8 MB, touched lazily: parsing, planning and execution of SQL */
+    FIBER_STACK_LARGE, /* 10 MB, touched lazily: parsing, planning and execution of SQL */
 };
 
 /* Starts fn(f, arg) on the loop soon (deferred, not inside this call). It frees itself at the end.
