@@ -332,7 +332,6 @@ static void push_walk(struct push_check *c, const struct expr *e)
     c->max_depth = c->depth > c->max_depth ? c->depth : c->max_depth;
     c->bad |= e->kind == EXPR_ANY_ARRAY && e->func->needs_session;
     c->bad |= e->kind == EXPR_CALL && func_reads_reference(e->func);
-    c->bad |= e->kind == EXPR_CALL && e->func->id == FUNC_ID_COLLATED_FOLD;
     c->has_regex_rules |= func_regex_rules(e->func) != REGEX_RULES_ORIGINAL;
     if (e->kind == EXPR_CALL &&
         ((e->func->needs_session && !is_session_value(c, e)) || func_is_collated(e->func) ||

@@ -586,19 +586,19 @@ static void map_case(void *arg)
     ucasemap_close(map);
 }
 
-FUNC(fn_collated_case)
+static struct status *change_case(struct eval_ctx *ctx, uint32_t func, struct slice text,
+                                  const struct datum *given_locale, struct datum *out)
 {
-    uint32_t func = ctx->call->func->id;
-    if (slice_eq(datum_slice(&args[1]), slice_str("C"))) {
-        return ascii_case(ctx, func, datum_slice(args), out);
+    if (slice_eq(datum_slice(given_locale), slice_str("C"))) {
+        return ascii_case(ctx, func, text, out);
     }
     SCOPED_BUF(name);
-    TRY(collator_argument(TYPE_TEXT, &args[1], &name));
+    TRY(collator_argument(TYPE_TEXT, given_locale, &name));
     const char *locale = (const char *)name.data;
     struct case_mapping m = {.locale = locale,
                              .func = func,
-                             .text = datum_slice(args),
-                             .size = (int32_t)args->len,
+                             .text = text,
+                             .size = (int32_t)text.len,
                              .error = U_BUFFER_OVERFLOW_ERROR};
     uint8_t *p = NULL;
     while (m.error == U_BUFFER_OVERFLOW_ERROR) {
@@ -614,4 +614,29 @@ FUNC(fn_collated_case)
     return U_SUCCESS(m.error)
                ? NULL
                : status_sql(LIMIT, "54000", "case conversion failed: %s", u_errorName(m.error));
+}
+
+FUNC(fn_collated_case)
+{
+    return change_case(ctx, ctx->call->func->id, datum_slice(args), &args[1], out);
+}
+
+FUNC(fn_collated_lower_each)
+{
+    struct array_shape shape;
+    int n;
+    TRY(arena_reserve(ctx->arena, (size_t)array_count(args) * sizeof(struct datum) * 2));
+    struct datum *each = array_elements(ctx->arena, args, &n);
+    size_t bytes = 0;
+    for (int i = 0; i < n; i++) {
+        if (!each[i].is_null) {
+            TRY(change_case(ctx, FUNC_ID_COLLATED_LOWER, datum_slice(&each[i]), &args[1],
+                            &each[i]));
+            bytes += each[i].len;
+        }
+    }
+    TRY(arena_reserve(ctx->arena, bytes + (size_t)n * sizeof(struct datum)));
+    array_shape(args, &shape);
+    *out = array_build_shape(ctx->arena, TYPE_TEXT, each, &shape);
+    return NULL;
 }

@@ -8,6 +8,7 @@
 #include "analyze/execute_right.h"
 #include "analyze/strict_sql.h"
 #include "analyze/type_usage.h"
+#include "catalog/routine.h"
 #include "collate.h"
 #include "regex_call.h"
 #include "row_collation.h"
@@ -76,6 +77,16 @@ static struct status *merge_all(struct analyzer *z, int n, struct expr *const *a
     for (int i = 0; i < n; i++) {
         TRY(at(z, collation_merge(z, *out, collation_of(z->q, args[i]), out), args[i]->location));
     }
+    return NULL;
+}
+
+struct status *collate_routine(struct analyzer *z, struct routine *r, struct expr *const *args)
+{
+    uint32_t collation;
+    TRY(merge_all(z, r->ninputs, args, &collation));
+    collation = oid_of(collation);
+    r->collation =
+        collation == COLLATION_DEFAULT || collation == COLLATION_CONFLICT ? 0 : collation;
     return NULL;
 }
 
@@ -396,10 +407,19 @@ static struct status *case_in(struct analyzer *z, uint32_t collation, struct exp
         return NULL;
     }
     for (int i = 0; i < 2; i++) {
-        sides[i] = call_in(z, locale, FUNC_ID_COLLATED_LOWER, TYPE_TEXT, e->args[i], NULL);
+        sides[i] =
+            i == 1 && e->kind == EXPR_ANY_ARRAY
+                ? call_in(z, locale, FUNC_ID_COLLATED_LOWER_EACH, TYPE_TEXT_ARRAY, e->args[i], NULL)
+                : call_in(z, locale, FUNC_ID_COLLATED_LOWER, TYPE_TEXT, e->args[i], NULL);
         sides[i] = expr_is_permitted(z->env, e) ? fold(z, sides[i]) : sides[i];
     }
     const char *like = e->func->op[0] == '!' ? "!~~" : "~~";
+    if (e->kind == EXPR_ANY_ARRAY) {
+        type_oid left, right, result;
+        memcpy(e->args, sides, sizeof(sides));
+        return resolve_op(z, slice_str(like), TYPE_TEXT, TYPE_TEXT, &e->func, &left, &right,
+                          &result);
+    }
     return IMPLIED(z, make_op(z, like, sides[0], sides[1], e->location, io));
 }
 
@@ -617,7 +637,7 @@ struct status *collate_node(struct analyzer *z, struct expr **io)
     } else if (e->kind == EXPR_GREATEST || (e->func != NULL && is_ordering(e->func->op)) ||
                (is_call && order_function(z, e->func) != 0)) {
         TRY(order_in(z, collation, io));
-    } else if (is_call && (case_function(e->func) != 0 || is_ilike(e->func))) {
+    } else if (e->func != NULL && (case_function(e->func) != 0 || is_ilike(e->func))) {
         TRY(case_in(z, collation, io));
     } else if (is_call && e->func->id == FUNC_ID_CASEFOLD && !z->env->is_legacy_comparison) {
         casefold_in(z, collation, io);
@@ -655,10 +675,11 @@ struct status *collate_aggregate(struct analyzer *z, struct agg_call *call, uint
         TRY(values_sort_by(z->env, z->q, 1, &o->key, of_key, &o->locale));
         *out = call->is_within ? of_key : *out;
     }
-    bool is_min = strcmp(call->func->name, "min") == 0;
-    bool is_extreme = is_min || strcmp(call->func->name, "max") == 0;
+    const char *built_in = call->func->routine_id == 0 ? call->func->name : "";
+    bool is_min = strcmp(built_in, "min") == 0;
+    bool is_extreme = is_min || strcmp(built_in, "max") == 0;
     const char *locale = NULL;
-    if (is_extreme || (call->is_distinct && strcmp(call->func->name, "count") != 0)) {
+    if (is_extreme || (call->is_distinct && strcmp(built_in, "count") != 0)) {
         TRY(values_sort_by(z->env, z->q, 1, call->args, *out, &locale));
     }
     if (locale != NULL && is_extreme) {

@@ -12,7 +12,10 @@ uint32_t collation_stronger(uint32_t x, uint32_t y);
 /* What two values of these collations have together. 42P21 of two explicit ones. */
 struct status *collation_merge(struct analyzer *z, uint32_t x, uint32_t y,
                                uint32_t *out) STATUS_MUST_CHECK;
-/* The same of a column of a set operation. compares: it is not UNION ALL. */
+/* Gives the routine the collation of its inputs, which its body then uses for its parameters. */
+struct status *collate_routine(struct analyzer *z, struct routine *r,
+                               struct expr *const *args) STATUS_MUST_CHECK;
+/* collation_merge() for a column of a set operation. compares: it is not UNION ALL. */
 struct status *collate_set_column(struct analyzer *z, int left, int right, bool compares,
                                   int var) STATUS_MUST_CHECK;
 /* The locale by which such values sort, or NULL. 42P22 of COLLATION_CONFLICT. */

@@ -3,6 +3,7 @@
 
 #include "analyze/parse/trace.h"
 #include "analyze/view.h"
+#include "catalog/collation.h"
 #include "catalog/routine_uses.h"
 #include "sql/agg_steps.h"
 
@@ -38,8 +39,8 @@ static bool is_strict(const struct catalog *c, uint32_t function)
 }
 
 /* The call of the function with the first `nargs` columns, which are the vars of a query of their
- * own. Without a function it is the state itself. */
-static struct status *call_over_columns(const struct analyzer *around,
+ * own. They have the collation of the aggregate's input. Without a function it is the state itself. */
+static struct status *call_over_columns(const struct analyzer *around, const struct routine *r,
                                         const struct agg_steps *steps, uint32_t function, int nargs,
                                         type_oid type, const struct expr **out)
 {
@@ -54,7 +55,11 @@ static struct status *call_over_columns(const struct analyzer *around,
     env.literals = NULL;
     z.q->arena = z.a;
     for (int i = 0; i < nargs; i++) {
-        args[i] = query_column(z.q, query_var(z.q, "?", steps->types[i], -1));
+        int var = query_var(z.q, "?", steps->types[i], -1);
+        if (r->collation != 0 && type_collation(steps->types[i]) != 0) {
+            z.q->vars[var].collation = r->collation;
+        }
+        args[i] = query_column(z.q, var);
     }
     struct expr *e = args[0];
     if (function != 0) {
@@ -78,9 +83,9 @@ static struct status *bind_steps(struct analyzer *z, struct routine *r)
     for (int i = 0; i < r->ninputs; i++) {
         steps->types[1 + i] = r->params[r->inputs[i]].type;
     }
-    TRY(call_over_columns(z, steps, stage->step_id, all, steps->types[0], &steps->step));
-    TRY(call_over_columns(z, steps, stage->final_id, stage->final_extra ? all : 1, r->result.type,
-                          &steps->final));
+    TRY(call_over_columns(z, r, steps, stage->step_id, all, steps->types[0], &steps->step));
+    TRY(call_over_columns(z, r, steps, stage->final_id, stage->final_extra ? all : 1,
+                          r->result.type, &steps->final));
     steps->is_strict = is_strict(z->env->catalog, stage->step_id);
     steps->initial = DATUM_NULL;
     if (stage->has_initial) {

@@ -337,5 +337,5 @@ struct status *user_operator_any(struct analyzer *z, const char *name, struct ex
     routine_uses_right(z->env, function);
     (*out)->negate = is_all;
     (*out)->location = location;
-    return r == NULL ? collate_node(z, out) : NULL;
+    return r == NULL ? collate_node(z, out) : collate_routine(z, r, args);
 }

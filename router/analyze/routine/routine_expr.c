@@ -132,15 +132,10 @@ struct status *routine_arguments(struct analyzer *z, const struct call_args *c,
         }
     }
     TRY(routine_bind(z->env, z->a, d, types, out));
-    uint32_t collation = 0;
     for (int i = 0; i < n; i++) {
         TRY(cast_argument(z, &(*out)->params[(*out)->inputs[i]], &args[i]));
-        TRY(at(z, collation_merge(z, collation, collation_of(z->q, args[i]), &collation),
-               args[i]->location));
     }
-    collation &= ~EXPR_COLLATE_EXPLICIT;
-    (*out)->collation =
-        collation == COLLATION_DEFAULT || collation == COLLATION_CONFLICT ? 0 : collation;
+    TRY(collate_routine(z, *out, args));
     note_type(z, &(*out)->result);
     *out_args = args;
     return NULL;

@@ -30,7 +30,7 @@ static void note_call(struct expr **node, void *ctx)
     if (f == NULL) {
         return;
     }
-    if (func_is_collated(f) || f->id == FUNC_ID_COLLATED_FOLD) {
+    if (func_is_collated(f)) {
         const struct expr *locale = (*node)->args[(*node)->nargs - 1];
         calls->icu |= locale->kind != EXPR_CONST || locale->value.is_null ||
                       !slice_eq(datum_slice(&locale->value), slice_str("C"));

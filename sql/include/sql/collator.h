@@ -81,12 +81,14 @@ enum {
     FUNC_ID_COLLATED_UNPACK,      /* the text again; it has no locale */
     FUNC_ID_COLLATED_SMALLER,     /* LEAST and GREATEST, but strict */
     FUNC_ID_COLLATED_LARGER,
+    FUNC_ID_COLLATED_FOLD,       /* (text): Unicode's full case folding */
+    FUNC_ID_COLLATED_LOWER_EACH, /* (array of text) */
 };
 
 static inline bool func_is_collated(const struct func_def *f)
 {
     return (f->id >= FUNC_ID_COLLATED_ORDER && f->id <= FUNC_ID_COLLATED_INITCAP) ||
-           (f->id >= FUNC_ID_COLLATED_KEY && f->id <= FUNC_ID_COLLATED_LARGER);
+           (f->id >= FUNC_ID_COLLATED_KEY && f->id <= FUNC_ID_COLLATED_LOWER_EACH);
 }
 
 #endif

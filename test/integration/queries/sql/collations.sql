@@ -122,3 +122,19 @@ select id, regexp_matches(c, '\w+', 'g') from spelled
 select id, part from spelled, regexp_split_to_table(c, '\W') part
 create unique index on spelled (regexp_replace(c, '\W', '', 'g')) where id > 1
 insert into spelled values (7, 'aöB')
+-- ILIKE with an array, users' aggregates, and users' operators with an array follow the collation of their input.
+select id, c ilike any (array['É', 'x']), c not ilike all (array['éÉ', null]), d ilike any (array['É']), n ilike any ('{{AA,É},{%ÉB,AéB}}') from spelled
+select w collate "tr-x-icu" ilike any (array['ı', 'x']), w collate "tr-x-icu" ilike all (array['i']), w collate "C" ilike any ('{}') from unnest(array['I', 'İ', null]) w
+select id, c ilike any (select d collate "C" from spelled where id = 2), c ilike any (array[upper(d) collate "C"]), c::char(5) ilike any (array['É%']) from spelled
+create view spelled_like as select id from spelled where c ilike any (array['É', 'aa'])
+select pg_get_viewdef('spelled_like'), array(select * from spelled_like order by 1)
+create function greater_text(a text, b text) returns text language plpgsql strict immutable as 'begin return greatest(a, b); end'
+create function is_before(a text, b text) returns boolean language sql immutable as 'select a < b'
+create aggregate last_word(text) (sfunc = text_larger, stype = text, finalfunc = upper)
+create aggregate last_by_code(text) (sfunc = greater_text, stype = text)
+create aggregate public.max(text) (sfunc = text_smaller, stype = text)
+create operator <<< (leftarg = text, rightarg = text, function = is_before)
+select last_word(w collate "en-x-icu"), last_word(w collate "C"), last_by_code(w collate "en-x-icu"), last_by_code(w collate "C"), public.max(w collate "en-x-icu") from unnest(array['a', 'B', 'é', 'Z']) w
+select id, last_word(c) over (order by id), last_by_code(d) over (order by id) from spelled
+select 'a' collate "en-x-icu" <<< any (array['B']), 'a' collate "C" <<< any (array['B']), 'a' <<< all (array['B' collate "en-x-icu"])
+drop aggregate public.max(text)
