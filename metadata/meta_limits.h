@@ -47,6 +47,7 @@
 
 /* The client. */
 #define META_CALL_GIVE_UP_MS 30000u     /* no metadata leader found for so long: UNAVAILABLE */
+#define META_STOP_GIVE_UP_MS 2000u      /* the same while the node stops */
 #define META_ATTEMPT_MS 2000u           /* one request to one node */
 #define META_TIMESTAMP_ATTEMPT_MS 1000u /* a transaction waits for it */
 #define META_BACKOFF_MIN_MS 20u

@@ -710,6 +710,9 @@ void node_stop(struct fiber *f, struct node *n)
 {
     n->is_stopping = true;
     space_allow_waits(false);
+    if (n->meta != NULL) {
+        meta_client_hurry(n->meta);
+    }
     health_watch_stop(n);
     set_aside_stop(f, n);
     scrub_stop(f, n);

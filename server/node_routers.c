@@ -33,6 +33,7 @@ static void stop_here(struct fiber *f, void *ctx)
     struct node_loop *here = node_loop_here(all->loops, f);
     struct router *r = here->router;
     here->router = NULL;
+    meta_client_hurry(here->meta);
     router_destroy(f, r);
     temp_space_destroy(here->temp);
     here->temp = NULL;

@@ -141,6 +141,33 @@ static uint32_t extra_ms_for(const struct meta_client *c, enum rpc_method m, con
                                                        : 0;
 }
 
+/* Whether a wait that began then has to end, so that the node can stop. */
+static bool delays_stop(const struct meta_client *c, uint64_t began_ns)
+{
+    return timer_is_armed(&c->stop_timer) &&
+           loop_now_ns(c->loop) - began_ns >= ms_to_ns(META_STOP_GIVE_UP_MS);
+}
+
+static struct status *await_change(struct fiber *f, struct meta_client *c, uint64_t began_ns)
+{
+    return delays_stop(c, began_ns)
+               ? status_new(UNKNOWN_OUTCOME,
+                            "the node is stopping, and the metadata group does not answer")
+               : cond_wait(f, &c->changed);
+}
+
+static void wake_waiters(struct timer *t)
+{
+    meta_client_hurry(CONTAINER_OF(t, struct meta_client, stop_timer));
+}
+
+void meta_client_hurry(struct meta_client *c)
+{
+    c->stop_timer.fire = wake_waiters;
+    timer_start(c->loop, &c->stop_timer, ms_to_ns(META_STOP_GIVE_UP_MS / 4));
+    cond_broadcast(&c->changed);
+}
+
 static struct status *call_leader(struct fiber *f, struct meta_client *c, enum rpc_method m,
                                   const void *request, struct paged_list *more, uint32_t attempt_ms,
                                   struct arena *arena, void **out_reply)
@@ -167,7 +194,7 @@ static struct status *call_leader(struct fiber *f, struct meta_client *c, enum r
         if (v == FINAL) {
             return st;
         }
-        if (elapsed_ns > ms_to_ns(META_CALL_GIVE_UP_MS + extra_ms)) {
+        if (elapsed_ns > ms_to_ns(META_CALL_GIVE_UP_MS + extra_ms) || delays_stop(c, began_ns)) {
             struct status *out = status_new(UNAVAILABLE, "the metadata group does not answer");
             out = status_detail(out, "The last node asked, %" PRIu64 ", said: %s.", target,
                                 st->message);
@@ -675,6 +702,7 @@ void meta_client_destroy(struct fiber *f, struct meta_client *c)
     mirror_stop(f, c);
     mirror_feed_destroy(c->feed);
     fiber_unmask(f);
+    timer_stop(&c->stop_timer);
     cond_broadcast(&c->changed);
     shard_map_destroy(c->map);
     base_map_destroy(c->bases);
@@ -707,8 +735,9 @@ static struct status *await_watch(struct fiber *f, struct meta_client *c, uint64
                                   bool is_complete)
 {
     WAITS_FOR(f, TIME_ROUND_TRIP, c->leader);
+    uint64_t began_ns = loop_now_ns(c->loop);
     while (!c->is_ready || (is_complete ? c->complete : c->revision) < revision) {
-        TRY(cond_wait(f, &c->changed));
+        TRY(await_change(f, c, began_ns));
     }
     return NULL;
 }
@@ -742,7 +771,7 @@ static struct status *refresh_once(struct fiber *f, struct meta_client *c, bool 
     struct status *st = client_call(f, c, RPC_META_WATCH, &request, META_ATTEMPT_MS, a, &message);
     if (st == NULL) {
         const Sherd__V1__MetaWatchReply *reply = message;
-        uint64_t revision = reply->revision;
+        uint64_t revision = reply->revision, began_ns = loop_now_ns(c->loop);
         if (c->mirror != NULL) {
             st = mirror_reach(f, c, revision, is_complete);
         } else if (!reply->full) {
@@ -753,7 +782,7 @@ static struct status *refresh_once(struct fiber *f, struct meta_client *c, bool 
         /* The watch is in no hurry for quiet changes, so those behind a large one are asked for again. */
         while (st == NULL && reply->full && c->mirror == NULL && c->complete == request.revision &&
                (is_complete ? c->complete : c->revision) < revision) {
-            st = cond_wait(f, &c->changed);
+            st = await_change(f, c, began_ns);
         }
         *out_again = reply->full && (is_complete ? c->complete : c->revision) < revision;
         /* If the reply was cut, the watch brings the rest. */

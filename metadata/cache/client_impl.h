@@ -33,6 +33,7 @@ struct meta_client {
     struct list listeners;
 
     struct status *refusal; /* of the first copy: this node was given up; or NULL */
+    struct timer stop_timer; /* armed from meta_client_hurry() on */
     bool is_closing;
     int fibers; /* of this client that run */
     struct cond ended;

@@ -25,6 +25,9 @@ struct meta_client;
  * from node/ entries with role_metadata. The watch starts at once. */
 struct meta_client *meta_client_create(struct rpc_node *rpc, const uint64_t *seeds, size_t count);
 void meta_client_destroy(struct fiber *f, struct meta_client *c);
+/* The node is stopping. From now on a wait for the group fails after two seconds, also if it is part
+ * of a commit and cannot be cancelled. */
+void meta_client_hurry(struct meta_client *c);
 /* The client of a further loop. It has no watch, but mirrors the cache of `first`, the client of
  * loop 0, which must outlive it. Everything else in this header works on it as on the first. */
 struct meta_client *meta_client_mirror(struct fiber *f, struct rpc_node *rpc,

@@ -4,6 +4,7 @@
  */
 #include "keys.h"
 #include "metadata/client.h"
+#include "metadata/jobs.h"
 #include "sim_rpc.h"
 
 #include "base/check.h"
@@ -596,6 +597,54 @@ static void errors_and_deadlines_end_a_call(void **state)
     end();
 }
 
+static struct status *accepted_txn(uint64_t node, const Sherd__V1__MetaTxnRequest *r,
+                                   Sherd__V1__MetaTxnReply *reply)
+{
+    (void)node;
+    (void)r;
+    reply->succeeded = true;
+    reply->revision = 7;
+    return NULL;
+}
+
+static void stop_body(struct fiber *f)
+{
+    OK(fiber_sleep(f, SECOND));
+    meta_client_hurry(w.client);
+}
+
+static void expect_early_end(struct fiber *f)
+{
+    Sherd__V1__MetaTxnRequest r = SHERD__V1__META_TXN_REQUEST__INIT;
+    uint64_t begin_ns = loop_now_ns(fiber_loop(f));
+    struct status *st = meta_commit(f, w.client, &r, NULL);
+    TRUE(status_is(st, STATUS_UNKNOWN_OUTCOME));
+    TRUE(loop_now_ns(fiber_loop(f)) - begin_ns < 10 * SECOND);
+    status_free(st);
+}
+
+/* The first commit succeeds, but the watch never brings it. Nobody answers the second. */
+static void stopped_commit_body(struct fiber *f)
+{
+    expect_early_end(f);
+    sim_net_detach(w.net, 1);
+    sim_net_detach(w.net, 2);
+    expect_early_end(f);
+}
+
+static void a_commit_does_not_hold_up_a_stop(void **state)
+{
+    (void)state;
+    begin();
+    w.watch = any_leader;
+    w.txn = accepted_txn;
+    start_client();
+    spawn(stop_body);
+    spawn(stopped_commit_body);
+    run();
+    end();
+}
+
 /* ---- timestamps ---- */
 
 static uint64_t stamps[16];
@@ -771,6 +820,7 @@ int main(void)
         cmocka_unit_test(a_dead_seed_is_passed_over),
         cmocka_unit_test(a_change_of_unknown_outcome_is_asked_again_under_its_id),
         cmocka_unit_test(errors_and_deadlines_end_a_call),
+        cmocka_unit_test(a_commit_does_not_hold_up_a_stop),
         cmocka_unit_test(a_timestamp_request_serves_who_queued_before_it_was_sent),
         cmocka_unit_test(who_gives_up_does_not_disturb_the_others),
         cmocka_unit_test(the_shard_map_follows_a_split_and_keeps_its_hints),
