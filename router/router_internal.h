@@ -117,6 +117,9 @@ struct status *shard_call(struct fiber *f, struct router *r, uint64_t shard_id, 
 struct status *shard_call_to_commit(struct fiber *f, struct router *r, uint64_t shard_id,
                                     enum rpc_method m, const void *request, bool may_have_run,
                                     struct arena *a, void **out_reply) STATUS_MUST_CHECK;
+/* Whether a wait for shards that began then has to end, so that the node can stop. The clients' sessions
+ * have ended by then, so this concerns jobs. */
+bool delays_stop(const struct router *r, uint64_t began_ns);
 
 /*
  * After MOVED: brings the newest shard map before the request is cut anew. A shard that is being

@@ -21,6 +21,7 @@
 
 #define CALL_PATIENCE_MS 15000
 #define CLOSING_PATIENCE_MS 500
+#define CLOSING_WORK_PATIENCE_MS 3000
 #define PAUSE_MIN_MS 2
 #define PAUSE_MAX_MS 50
 
@@ -233,6 +234,11 @@ static struct status *explain_failure(const struct router *r, uint64_t shard_id,
         st, "A majority of its replicas must be up and reach each other. See sherd status.");
 }
 
+bool delays_stop(const struct router *r, uint64_t began_ns)
+{
+    return r->is_closing && loop_clock_ns(r->loop) >= began_ns + ms_to_ns(CLOSING_WORK_PATIENCE_MS);
+}
+
 static struct status *call_leader(struct fiber *f, struct router *r, uint64_t shard_id,
                                   enum rpc_method m, const void *request, bool retry_unknown,
                                   bool may_have_run, struct arena *a, void **out_reply,
@@ -286,7 +292,7 @@ static struct status *call_leader(struct fiber *f, struct router *r, uint64_t sh
                  (unsigned long long)shard_id);
             give_up = 0;
         }
-        if (loop_clock_ns(r->loop) >= give_up) {
+        if (loop_clock_ns(r->loop) >= give_up || delays_stop(r, first_ns)) {
             return explain_failure(r, shard_id, &search, st);
         }
         status_free(st);

@@ -703,6 +703,12 @@ static struct status *check_writers(struct fiber *f, struct txn *t)
     return st;
 }
 
+static bool is_outcome_overdue(const struct router *r, uint64_t sent_ns)
+{
+    return loop_clock_ns(r->loop) >= sent_ns + ms_to_ns(OUTCOME_PATIENCE_MS) ||
+           delays_stop(r, sent_ns);
+}
+
 /* C3 for one write participant. */
 static struct status *commit_one(struct fiber *f, struct txn *t, bool has_readers)
 {
@@ -717,7 +723,7 @@ static struct status *commit_one(struct fiber *f, struct txn *t, bool has_reader
         TRY(check_writers(f, t));
         t->state = TXN_COMMITTING;
         t->attempt = attempt;
-        uint64_t give_up = loop_clock_ns(r->loop) + ms_to_ns(OUTCOME_PATIENCE_MS);
+        uint64_t sent_ns = loop_clock_ns(r->loop);
         st = commit_broadcast(f, t, TO_WRITERS, RPC_SHARD_COMMIT_ONE, attempt, commit, false, NULL);
         struct participant *p = NULL;
         for (int i = 0; i < t->part_count; i++) {
@@ -727,7 +733,7 @@ static struct status *commit_one(struct fiber *f, struct txn *t, bool has_reader
         }
         /* A shard that itself answers Unknown has forgotten the outcome, so asking again is of no use. */
         while (st != NULL || p->answer == ANSWER(BUSY)) {
-            if (loop_clock_ns(r->loop) >= give_up) {
+            if (is_outcome_overdue(r, sent_ns)) {
                 return unknown_outcome(t, st);
             }
             status_free(st);
@@ -786,7 +792,7 @@ static struct status *commit_many(struct fiber *f, struct txn *t, bool has_reade
         TRY_GOTO(check_writers(f, t), out);
         t->state = TXN_COMMITTING;
         *out_attempt = t->attempt = attempt;
-        uint64_t give_up = loop_clock_ns(r->loop) + ms_to_ns(OUTCOME_PATIENCE_MS);
+        uint64_t sent_ns = loop_clock_ns(r->loop);
         st = commit_broadcast(f, t, TO_WRITERS, RPC_SHARD_PREPARE, attempt, commit, false, &list);
         /* C6: silence is no answer. Ask the silent ones again until each has said something stable.
          */
@@ -797,7 +803,7 @@ static struct status *commit_many(struct fiber *f, struct txn *t, bool has_reade
                 any_answer(t, TO_WRITERS, ANSWER(COMMITTED)) || bug_on(BUG_TXN_ABORT_ON_TIMEOUT)) {
                 break; /* decided already */
             }
-            if (loop_clock_ns(r->loop) >= give_up) {
+            if (is_outcome_overdue(r, sent_ns)) {
                 st = unknown_outcome(t, st);
                 goto out;
             }

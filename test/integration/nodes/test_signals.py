@@ -13,6 +13,7 @@ import signal
 import socket
 import subprocess
 import sys
+import time
 
 import psycopg2
 
@@ -310,6 +311,20 @@ def monitor_without_majority():
         expect(done.returncode == 2, done)
 
 
+def job_commits_without_majority():
+    """The last node stops although the commit of its job can neither be cancelled nor end."""
+    with Servers(3) as n, contextlib.ExitStack() as stack:
+        db = {i: stack.enter_context(contextlib.closing(n.connect(i))) for i in n}
+        query(db[1], "CREATE TABLE t (id int); CREATE EXTENSION pg_cron")
+        query(db[1], "SELECT cron.schedule('1 second', 'INSERT INTO t VALUES (1); SELECT pg_sleep(2)')")
+        sleeps = "SELECT node_id FROM sherd_jobs WHERE kind = 'cron' AND EXISTS (SELECT FROM pg_stat_activity WHERE wait_event = 'PgSleep')"
+        [(last,)] = await_that(lambda: query(db[1], sleeps), "the job has written", 60)
+        n.kill(*(i for i in n if i != last))
+        time.sleep(2.5)  # This outlasts the job's own sleep. Without a majority, no view can show its COMMIT.
+        n[last].process.terminate()
+        expect(n[last].wait_end(20) == 0, n[last].text())
+
+
 def main():
     if sys.argv[1:] == ["--own-network"]:
         subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
@@ -319,7 +334,8 @@ def main():
         node.environment.update(SHERD_LOOPS="2", SHERD_LOOPS_SPREAD="1")
         node.start()
         cases = [(f.__name__, lambda f=f: f(node)) for f in (head_requests, held_connections)]
-        cases += [(f.__name__, f) for f in (wrong_passwords, warning_outlasts_restarts, monitor_without_majority)]
+        cases += [(f.__name__, f) for f in (wrong_passwords, warning_outlasts_restarts, monitor_without_majority,
+                                             job_commits_without_majority)]
         failed = run_cases(cases + [(f"stopped_loop_{i}", lambda i=i: stopped_loop(node, i)) for i in (0, 1)])
     if subprocess.run(["unshare", "--net", "sh", "-c", "nft list ruleset"], capture_output=True, check=False).returncode != 0:
         print("skipped: blocking ports needs root and nftables")
