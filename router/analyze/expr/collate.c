@@ -148,6 +148,13 @@ struct expr *collate_as(struct analyzer *z, struct expr *e, uint32_t collation)
     return e;
 }
 
+uint32_t collation_written(const struct expr *e)
+{
+    bool is_clause = e->kind == EXPR_CONST || e->kind == EXPR_PARAM ||
+                     (e->kind == EXPR_CALL && e->func->id == FUNC_ID_RELABEL);
+    return is_clause && (e->collation & EXPR_COLLATE_EXPLICIT) != 0 ? e->collation : 0;
+}
+
 uint32_t collation_over_table(struct arena *a, const Sherd__V1__TableDesc *t, const struct expr *e)
 {
     struct query q = {.arena = a};

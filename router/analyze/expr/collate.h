@@ -7,6 +7,8 @@
 
 /* Its oid, with EXPR_COLLATE_EXPLICIT where a COLLATE gave it; 0: its type has none. */
 uint32_t collation_of(const struct query *q, const struct expr *e);
+/* That of a COLLATE clause around the whole expression, or 0. */
+uint32_t collation_written(const struct expr *e);
 /* collation_merge() without its error. */
 uint32_t collation_stronger(uint32_t x, uint32_t y);
 /* What two values of these collations have together. 42P21 of two explicit ones. */

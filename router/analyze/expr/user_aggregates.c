@@ -5,6 +5,7 @@
 #include "analyze/view.h"
 #include "catalog/collation.h"
 #include "catalog/routine_uses.h"
+#include "collate.h"
 #include "sql/agg_steps.h"
 
 static struct status *bind_state_type(const struct analyzer *z, const struct routine *r,
@@ -40,7 +41,7 @@ static bool is_strict(const struct catalog *c, uint32_t function)
 
 /* The call of the function with the first `nargs` columns, which are the vars of a query of their
  * own. They have the collation of the aggregate's input. Without a function it is the state itself. */
-static struct status *call_over_columns(const struct analyzer *around, const struct routine *r,
+static struct status *call_over_columns(const struct analyzer *around, uint32_t collation,
                                         const struct agg_steps *steps, uint32_t function, int nargs,
                                         type_oid type, const struct expr **out)
 {
@@ -56,8 +57,8 @@ static struct status *call_over_columns(const struct analyzer *around, const str
     z.q->arena = z.a;
     for (int i = 0; i < nargs; i++) {
         int var = query_var(z.q, "?", steps->types[i], -1);
-        if (r->collation != 0 && type_collation(steps->types[i]) != 0) {
-            z.q->vars[var].collation = r->collation;
+        if (collation != 0 && type_collation(steps->types[i]) != 0) {
+            z.q->vars[var].collation = collation;
         }
         args[i] = query_column(z.q, var);
     }
@@ -72,19 +73,21 @@ static struct status *call_over_columns(const struct analyzer *around, const str
 
 /* The moving-aggregate functions are an optimization, and are not used: a frame whose start moves is
  * aggregated anew. */
-static struct status *bind_steps(struct analyzer *z, struct routine *r)
+static struct status *bind_steps(struct analyzer *z, struct routine *r, struct expr *const *args)
 {
     const Sherd__V1__AggregateStage *stage = r->desc->aggregate->plain;
     struct agg_steps *steps = agg_steps_create(z->a);
     int all = 1 + r->ninputs;
+    uint32_t collation = 0;
     steps->nargs = r->ninputs;
     steps->types[0] = base_type(z->env->catalog, stage->state_type);
     TRY(bind_state_type(z, r, &steps->types[0]));
     for (int i = 0; i < r->ninputs; i++) {
         steps->types[1 + i] = r->params[r->inputs[i]].type;
+        collation = collation_stronger(collation, collation_of(z->q, args[i]));
     }
-    TRY(call_over_columns(z, r, steps, stage->step_id, all, steps->types[0], &steps->step));
-    TRY(call_over_columns(z, r, steps, stage->final_id, stage->final_extra ? all : 1,
+    TRY(call_over_columns(z, collation, steps, stage->step_id, all, steps->types[0], &steps->step));
+    TRY(call_over_columns(z, collation, steps, stage->final_id, stage->final_extra ? all : 1,
                           r->result.type, &steps->final));
     steps->is_strict = is_strict(z->env->catalog, stage->step_id);
     steps->initial = DATUM_NULL;
@@ -124,7 +127,7 @@ struct status *analyze_user_aggregate(struct analyzer *z, struct scope *sc,
         return unsupported(z, fc->location, "named arguments of an aggregate");
     }
     TRY(routine_arguments(z, c, m, &r, &args));
-    TRY(bind_steps(z, r));
+    TRY(bind_steps(z, r, args));
     trace_call(z, fc, &r->func, c->n, c->args, m->is_packed ? c->args : args);
     if (routine_token(c->schema) == 0) {
         note_binding(z, (struct literal){.location = fc->location, .routine = m->desc->id});

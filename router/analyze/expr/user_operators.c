@@ -315,16 +315,19 @@ struct status *user_operator_any(struct analyzer *z, const char *name, struct ex
     const Sherd__V1__RoutineDesc *code = catalog_routine_by_id(z->env->catalog, function);
     struct routine *r = NULL;
     type_oid taken[] = {d->params[0]->type, d->params[1]->type};
+    bool takes_domain = d->params[0]->domain != 0 || d->params[1]->domain != 0;
     if (code != NULL) {
         TRY(routine_bind(z->env, z->a, code, (type_oid[]){left->type, element}, &r));
         routine_uses_name(z->env, code->name);
         routine_uses_call(z->env, code);
         taken[0] = r->params[r->inputs[0]].type;
         taken[1] = r->params[r->inputs[1]].type;
+        takes_domain |= r->params[r->inputs[0]].domain != 0 || r->params[r->inputs[1]].domain != 0;
     }
-    if (type_is_polymorphic(taken[0]) || type_is_polymorphic(taken[1]) ||
+    if (takes_domain || type_is_polymorphic(taken[0]) || type_is_polymorphic(taken[1]) ||
         type_array(taken[1]) == 0) {
-        return unsupported(z, location, "ANY or ALL with this operator");
+        return status_hint(unsupported(z, location, "this operator with ANY or ALL of an array"),
+                           "Write a sub-select, as in ANY (SELECT unnest(array)).");
     }
     TRY(coerce(z, left, taken[0], -1, CAST_IMPLICIT, &args[0]));
     TRY(coerce(z, array, type_array(taken[1]), -1, CAST_IMPLICIT, &args[1]));

@@ -145,6 +145,8 @@ def absolute_search_path_is_refused(to):
     sh(to, f"echo 'int main() {{}}' >p.c; cc p.c -o near '-Wl,-rpath,$ORIGIN'; cc p.c -o far '-Wl,-rpath,$ORIGIN:/opt/lib'; {check} near")
     expect("far would search $ORIGIN:/opt/lib" in sh(to, f"{check} near far 2>&1 || true"), "the path is not named")
     sh(to, f"! {check} far && ! {check} missing")
+    for path in "lib", "$ORIGIN:", ":$ORIGIN":
+        sh(to, f"cc p.c -o here '-Wl,-rpath,{path}' && ! {check} here")
 
 
 if __name__ == "__main__":

@@ -95,6 +95,14 @@ def check_dissimilar_records(w):
             assert w.rows(f"SELECT {test}")[0][0] == "t", test
 
 
+def check_operator_of_domains(w):
+    """The elements of an array would skip the domain's check and collation, so that form is refused."""
+    w.rows("CREATE DOMAIN positive int CHECK (VALUE > 0); CREATE FUNCTION below(positive, positive) RETURNS bool RETURN $1 < $2;"
+           "CREATE OPERATOR <## (LEFTARG = positive, RIGHTARG = positive, FUNCTION = below)")
+    refused, checked = answers(w, ["SELECT 1 <## ANY (ARRAY[-2])", "SELECT 1 <## ANY (SELECT unnest(ARRAY[-2]))"])
+    assert refused[:5] == "0A000" and checked[:5] == "23514", (refused, checked)
+
+
 def main():
     named = list(SAMPLES) if sys.argv[1:] == ["--long"] else sys.argv[1:]
     pairs = list(itertools.product(named, repeat=2)) or ONCE_WRONG
@@ -104,6 +112,7 @@ def main():
         for sql in STILL_ACCEPTED:
             assert ours.rows(sql)[0][0] == "t", sql
         check_dissimilar_records(Wire(c.port))
+        check_operator_of_domains(Wire(c.port))
         for first, second in pairs:
             equality, = answers(theirs, [f"SELECT NULL::{first} = NULL::{second}"])
             statements = statements_of(first, second, isinstance(equality, list))

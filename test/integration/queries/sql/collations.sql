@@ -138,3 +138,12 @@ select last_word(w collate "en-x-icu"), last_word(w collate "C"), last_by_code(w
 select id, last_word(c) over (order by id), last_by_code(d) over (order by id) from spelled
 select 'a' collate "en-x-icu" <<< any (array['B']), 'a' collate "C" <<< any (array['B']), 'a' <<< all (array['B' collate "en-x-icu"])
 drop aggregate public.max(text)
+select last_word(c || d) from spelled
+create domain byte_text as text collate "C"
+create function is_early(a byte_text) returns boolean language plpgsql immutable as 'begin return a < ''a''; end'
+create aggregate last_bytes(byte_text) (sfunc = greater_text, stype = text, initcond = '')
+select w, is_early(w), is_early(w collate "en-x-icu"), is_early(w::byte_text collate "en-x-icu"), is_early((w collate "en-x-icu") || ''), is_early('B' collate "en-x-icu") from unnest(array['B']) w
+select last_bytes(w), last_bytes(w collate "en-x-icu") from unnest(array['a', 'B']) w
+create function bytes_before(a byte_text, b byte_text) returns boolean language plpgsql immutable as 'begin return a < b; end'
+create operator <<# (leftarg = byte_text, rightarg = byte_text, function = bytes_before)
+select id, d <<# any (select unnest(array['a'])) from spelled
