@@ -429,6 +429,18 @@ const struct condition conditions[CONDITION_COUNT] = {
                   "send SIGHUP.",
         .page = "operating/audit.md#overload-and-crashes",
         .pages = true, .delay = "1m"},
+    [CONDITION_CLOCK_OFF] = {
+        .name = "ClockOff", .severity = SEVERITY(WARNING), .source = CONDITION_OF_NODE,
+        .counted = "nodes whose clock is more than five seconds from the cluster's time",
+        .remedy = "Correct that machine's clock. The node uses the cluster's time meanwhile. If you have set all clocks "
+                  "back on purpose, wait ten minutes or run \"sherd clock confirm\".",
+        .page = "operating/production.md#clocks"},
+    [CONDITION_CLOCK_JUMPED] = {
+        .name = "ClockJumped", .severity = SEVERITY(NOTICE), .source = CONDITION_OF_CLUSTER,
+        .counted = "jumps of the time that hold up expiry",
+        .remedy = "If the clocks are wrong, correct them within ten minutes. If they are right, expiry resumes by "
+                  "itself, or at once after \"sherd clock confirm\".",
+        .page = "operating/production.md#clocks"},
     [CONDITION_LOGIN_PROVIDER_FAILING] = {
         .name = "LoginProviderFailing", .severity = SEVERITY(WARNING), .source = CONDITION_OF_NODE,
         .counted = "login rules whose directory or issuer cannot be used",

@@ -13,13 +13,14 @@
 #ifndef METADATA_SERVER_IMPL_H
 #define METADATA_SERVER_IMPL_H
 
-#include "scheduler/follow.h"
 #include "fsm.h"
-#include "scheduler/load.h"
 #include "meta_limits.h"
 #include "metadata/client.h"
 #include "metadata/server.h"
 #include "recent_ids.h"
+#include "scheduler/follow.h"
+#include "scheduler/load.h"
+#include "timestamps/timekeeper.h"
 #include "timestamps/tso.h"
 
 struct meta_server;
@@ -56,6 +57,7 @@ struct meta_node_seen { /* volatile, from heartbeats to this leader */
     uint64_t node_id;
     uint64_t incarnation;
     uint64_t heard_ns;
+    struct clock_vote vote;
     uint64_t oldest_snapshot;
     uint64_t quiet_revision; /* of its last quiet change */
     uint64_t drains_ns; /* when it was first told to take no sessions; 0: it takes them */
@@ -123,6 +125,7 @@ struct meta_server {
     struct meta_flight *flight;
     struct list transfers; /* transfer.h */
 
+    struct timekeeper time;
     struct tso tso;
     struct group_proposal tso_proposal;
     uint64_t tso_proposed;
@@ -221,7 +224,12 @@ struct status *meta_handle_watch(struct fiber *f, struct rpc_context *ctx, const
 
 /* ---- oracle.c ---- */
 void meta_oracle_init(struct meta_server *s);
-void meta_oracle_lead(struct meta_server *s); /* became ready: asks for the first window */
+void meta_oracle_lead(struct meta_server *s); /* became ready */
+void meta_oracle_open(struct meta_server *s); /* knows the time: asks for the first window */
+static inline int64_t meta_oracle_now_ms(struct meta_server *s)
+{
+    return tso_now_ms(&s->tso, loop_clock_ns(s->loop));
+}
 void meta_oracle_stop(struct meta_server *s); /* leads no more */
 struct status *meta_handle_timestamp(struct fiber *f, struct rpc_context *ctx, const void *request,
                                      void **out_reply, struct meta_server *s);

@@ -113,7 +113,7 @@ static bool add_bytes(void *ctx, struct omap_entry *e)
 static const char *reason_to_give_up(struct meta_server *s, const Sherd__V1__StandbyFeed *feed,
                                      bool is_counted)
 {
-    uint64_t now = max_u64(s->tso.last, tso_of_wall(loop_wall_ms(s->loop)));
+    uint64_t now = max_u64(s->tso.last, tso_of_wall(meta_oracle_now_ms(s)));
     if (feed->idle_ms >= feed->hold_ms) {
         return "the standby has stored no newer state for longer than its hold";
     }

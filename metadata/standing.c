@@ -93,8 +93,9 @@ struct status *standing_advance(struct fiber *f, struct meta_server *s)
     if (due == UINT64_MAX) {
         return NULL;
     }
-    if (s->tso.last < due + ttl && tso_of_wall(loop_wall_ms(s->loop)) > due + ttl) {
+    if (s->tso.last < due + ttl && tso_of_wall(meta_oracle_now_ms(s)) > due + ttl) {
         TRY(gc_limit_advance(f, s));
     }
-    return s->tso.last >= due + ttl ? raise_to(f, s, s->tso.last - ttl) : NULL;
+    uint64_t aged = timekeeper_aged(s, (uint64_t)s->options.gc_ttl_s * MS_A_SECOND);
+    return aged >= due ? raise_to(f, s, aged) : NULL;
 }

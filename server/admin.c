@@ -4,6 +4,7 @@
 
 #include "assess.h"
 #include "base/check.h"
+#include "base/loop/host_clock.h"
 #include "base/store/all.h"
 #include "base/turn.h"
 #include "metadata/by_hand.h"
@@ -16,10 +17,11 @@
 #include "security.h"
 #include "verdict/verdict.h"
 
+#include "metadata/bases.h"
+#include "metadata/cluster_time.h"
+#include "router/load.h"
 #include "sherd/v1/admin.pb-c.h"
 #include "sherd/v1/node.pb-c.h"
-#include "metadata/bases.h"
-#include "router/load.h"
 
 #include <signal.h>
 #include <unistd.h>
@@ -292,6 +294,21 @@ static struct status *set_balance(struct fiber *f, struct rpc_context *ctx, cons
     return shard_balance_set(f, n->meta, ((const Sherd__V1__BalanceRequest *)request)->off);
 }
 
+static struct status *confirm_clock(struct fiber *f, struct rpc_context *ctx, const void *request,
+                                    void **out_reply, void *handler_ctx)
+{
+    (void)request;
+    struct node *n = handler_ctx;
+    if (!n->is_up) {
+        return starting(n);
+    }
+    Sherd__V1__ConfirmClockReply *reply = ARENA_NEW(ctx->arena, Sherd__V1__ConfirmClockReply);
+    sherd__v1__confirm_clock_reply__init(reply);
+    reply->time_ms = loop_host_wall_us(n->loop) / 1000;
+    *out_reply = reply;
+    return cluster_time_confirm(f, n->meta);
+}
+
 static struct status *set_members(struct fiber *f, struct rpc_context *ctx, const void *request,
                                   void **out_reply, void *handler_ctx)
 {
@@ -386,6 +403,7 @@ static const struct {
     {"/sherd.v1.Admin/CheckReplicas", &sherd__v1__check_replicas_request__descriptor,
      check_replicas},
     {"/sherd.v1.Admin/ScrubNodes", &sherd__v1__scrub_nodes_request__descriptor, scrub_nodes},
+    {"/sherd.v1.Admin/ConfirmClock", &sherd__v1__confirm_clock_request__descriptor, confirm_clock},
     {"/sherd.v1.Admin/Flush", &sherd__v1__flush_request__descriptor, flush},
     {"/sherd.v1.Admin/ChangeNode", &sherd__v1__meta_node_request__descriptor, change_node},
     {"/sherd.v1.Admin/ClusterStatus", &sherd__v1__cluster_status_request__descriptor,

@@ -286,7 +286,7 @@ static void add_obstacle(const struct assessment *x, const struct picture_group 
 struct slot_listing {
     struct arena *a;
     Sherd__V1__MetaStatusReply *reply;
-    int64_t wall_ms;
+    struct meta_client *meta;
 };
 
 static bool list_slot(void *ctx, struct slice key, struct slice value, uint64_t revision)
@@ -302,7 +302,7 @@ static bool list_slot(void *ctx, struct slice key, struct slice value, uint64_t 
     Sherd__V1__SlotStatus *s = ARENA_NEW(l->a, Sherd__V1__SlotStatus);
     sherd__v1__slot_status__init(s);
     s->name = d->name;
-    s->lag_ms = slot_is_lost(d) ? 0 : slot_lag_ms(d, l->wall_ms);
+    s->lag_ms = slot_is_lost(d) ? 0 : slot_lag_ms(l->meta, d);
     s->holder_node = d->holder_node;
     s->lost_reason = d->lost_reason;
     size_t size = r->n_slots * sizeof(void *);
@@ -313,7 +313,7 @@ static bool list_slot(void *ctx, struct slice key, struct slice value, uint64_t 
 
 static void list_slots(struct node *n, struct arena *a, Sherd__V1__MetaStatusReply *r)
 {
-    struct slot_listing l = {a, r, loop_wall_ms(n->loop)};
+    struct slot_listing l = {a, r, n->meta};
     meta_scan(n->meta, slice_str(META_PREFIX_SLOT), list_slot, &l);
 }
 

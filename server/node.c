@@ -27,8 +27,8 @@
 #include "base/check.h"
 #include "base/cores.h"
 #include "base/crash/restart.h"
-#include "base/disk/damage.h"
 #include "base/disk/budget.h"
+#include "base/disk/damage.h"
 #include "base/disk/encryption.h"
 #include "base/disk/space.h"
 #include "base/disk/watch.h"
@@ -43,6 +43,7 @@
 #include "base/store_hot.h"
 #include "base/turn.h"
 #include "base/zone.h"
+#include "metadata/cluster_time.h"
 #include "metadata/eager_relays.h"
 #include "metadata/lead.h"
 #include "metadata/reports.h"
@@ -225,6 +226,7 @@ static void heartbeat_fiber(struct fiber *f, void *arg)
 {
     struct node *n = arg;
     struct meta_reports reports = {0};
+    struct clock_exchange clock = {};
     struct cores_use cores = {0};
     while (!n->is_stopping) {
         struct arena *a = arena_create(0);
@@ -251,6 +253,7 @@ static void heartbeat_fiber(struct fiber *f, void *arg)
             q.replicas[i]->cpu_us = cores_scale(&cores, q.n_loop_cpu_us, q.replicas[i]->cpu_us);
         }
         Sherd__V1__MetaHeartbeatReply *r = NULL;
+        cluster_time_ask(&clock, n->loop, a, &q);
         uint64_t sent_ns = loop_clock_ns(n->loop);
         fiber_set_deadline(f, sent_ns + ms_to_ns(HEARTBEAT_MS * 3));
         struct status *st = meta_call(f, n->meta, RPC_META_HEARTBEAT, &q, a, (void **)&r);
@@ -270,6 +273,7 @@ static void heartbeat_fiber(struct fiber *f, void *arg)
             }
             status_free(st);
         } else {
+            cluster_time_hear(&clock, n->loop, sent_ns, r);
             n->unheard_ms = 0;
             n->has_caught_up |= r->replicas_behind == 0;
             n->is_draining = r->draining;

@@ -1,6 +1,7 @@
 /* See salvage.h. */
 #include "salvage.h"
 
+#include "api/timestamps.h"
 #include "base/disk/damage.h"
 #include "base/disk/encryption.h"
 #include "base/log.h"
@@ -9,7 +10,6 @@
 #include "base/store/range.h"
 #include "base/store/scrub.h"
 #include "metadata/salvage.h"
-#include "metadata/timestamps.h"
 #include "node_stores.h"
 #include "replication/salvage.h"
 #include "replication/state_age.h"

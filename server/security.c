@@ -3,6 +3,7 @@
 
 #include "api/pb.h"
 #include "base/log.h"
+#include "base/loop/host_clock.h"
 #include "base/mem.h"
 #include "base/tls/revocation.h"
 #include "console/console.h"
@@ -39,7 +40,7 @@ struct status *security_check_start(const struct config *c)
 bool security_certificate_ends_soon(const struct node *n)
 {
     return n->config->tls != NULL &&
-           tls_expires_s(n->config->tls) - (int64_t)loop_wall_ms(n->loop) / 1000 < ENDS_SOON_S;
+           tls_expires_s(n->config->tls) - loop_host_wall_us(n->loop) / 1000000 < ENDS_SOON_S;
 }
 
 const char *security_revocations_problem(const struct node *n)
@@ -50,7 +51,7 @@ const char *security_revocations_problem(const struct node *n)
     if (n->has_failed_reload) {
         return "was not read again, because the last SIGHUP has failed";
     }
-    return tls_revocations_expire_s(n->config->tls) < (int64_t)loop_wall_ms(n->loop) / 1000
+    return tls_revocations_expire_s(n->config->tls) < loop_host_wall_us(n->loop) / 1000000
                ? "has expired"
                : NULL;
 }

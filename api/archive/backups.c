@@ -2,35 +2,17 @@
  * go. A chain is a full backup with the changes that follow it; chains share nothing. */
 #include "place.h"
 
+#include "api/timestamps.h"
 #include "base/catalog_memory.h"
 #include "base/scoped.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
-#include <time.h>
 
-#define COUNTER_BITS 20 /* of a timestamp, below its milliseconds */
-#define DAY_TS (UINT64_C(86400000) << COUNTER_BITS)
-#define CLOCK_LEAD_TS (UINT64_C(10000) << COUNTER_BITS) /* more than timestamps run ahead */
+#define DAY_TS tso_of_wall(86400000)
+#define CLOCK_LEAD_TS tso_of_wall(10000) /* more than timestamps run ahead */
 enum { DIGITS = 16, VERIFY_WINDOW = 4 << 20 };
 enum { BATCH_BYTES = 2 << 20 }; /* of the manifests that are read at once, as they are stored */
-
-const char *archive_time(struct arena *a, uint64_t ts)
-{
-    uint64_t ms = ts >> COUNTER_BITS;
-    time_t seconds = (time_t)(ms / 1000);
-    struct tm tm;
-    char text[32] = "";
-    (void)strftime(text, sizeof(text), "%Y-%m-%d %H:%M:%S", gmtime_r(&seconds, &tm));
-    return arena_printf(a, "%s.%03u+00", text, (unsigned)(ms % 1000));
-}
-
-struct moment moment_of_wall(int64_t wall_ms)
-{
-    const int64_t most = INT64_MAX >> COUNTER_BITS;
-    uint64_t first = (uint64_t)(wall_ms < 0 ? 0 : wall_ms > most ? most : wall_ms) << COUNTER_BITS;
-    return (struct moment){.first = first, .last = first + (1u << COUNTER_BITS) - 1};
-}
 
 uint64_t archive_duration_ms(const char *text)
 {
@@ -322,21 +304,50 @@ struct status *chain_load(struct fiber *f, struct place *p, struct arena *a, str
     return load_listed(f, p, &l, a, c);
 }
 
-static struct status *out_of_reach(struct arena *a, const struct backups *l, const char *label,
-                                   struct moment at)
+struct status *backups_clock_log(struct fiber *f, struct place *p, const struct backups *l,
+                                 struct arena *a, struct slice *out)
+{
+    *out = (struct slice){};
+    for (int i = l->n - 1; i >= 0; i--) {
+        SCOPED_CATALOG_ARENA(scratch);
+        Sherd__V1__ArchiveManifest *m = nullptr;
+        struct status *st = manifest_get_without_catalog(f, p, l->v[i].name, scratch, &m);
+        if (!archive_is_damage(st)) {
+            *out = st == nullptr ? arena_copy(a, pb_slice(m->clock_log)) : *out;
+            return st;
+        }
+        status_free(st); /* Whoever needs that backup is told. */
+    }
+    return nullptr;
+}
+
+static struct status *resolve_time(struct slice log, struct moment *at)
+{
+    if (at->is_time && at->is_rescue) {
+        at->first = clock_log_latest(log, at->time_ms);
+    } else if (at->is_time) {
+        TRY(clock_log_timestamp(log, at->time_ms, &at->first));
+        at->last = at->first | (tso_of_wall(1) - 1);
+    }
+    return nullptr;
+}
+
+static struct status *out_of_reach(struct arena *a, const struct backups *l, struct slice log,
+                                   const char *label, struct moment at)
 {
     for (int i = 1; i < l->n; i++) {
         if (l->v[i - 1].to < at.first && at.last < l->v[i].from) {
             return status_hint(
                 status_sql(INVALID, "55000", "archive \"%s\" has a gap from %s to %s", label,
-                           archive_time(a, l->v[i - 1].to), archive_time(a, l->v[i].from)),
+                           clock_log_text(a, log, l->v[i - 1].to),
+                           clock_log_text(a, log, l->v[i].from)),
                 "Restore to a time before or after the gap. An archive records changes only while "
                 "it holds its GC safepoint.");
         }
     }
     return status_hint(
-        status_new(INVALID, "archive \"%s\" covers %s to %s", label, archive_time(a, l->v[0].from),
-                   archive_time(a, l->v[l->n - 1].to)),
+        status_new(INVALID, "archive \"%s\" covers %s to %s", label,
+                   clock_log_text(a, log, l->v[0].from), clock_log_text(a, log, l->v[l->n - 1].to)),
         "Choose a time within that recovery window. BACKUP brings an archive up to date.");
 }
 
@@ -371,31 +382,32 @@ static struct status *count_before(struct fiber *f, struct place *p, const struc
 }
 
 static struct status *choose_before_rescue(struct fiber *f, struct place *p,
-                                           const struct backups *l, const char *label,
-                                           uint64_t rescue, struct chain *out)
+                                           const struct backups *l, struct slice log,
+                                           const char *label, uint64_t rescue, struct chain *out)
 {
     SCOPED_ARENA(a);
     int n = 0;
     TRY(count_before(f, p, l, rescue, &n));
     if (n == 0 || l->v[n - 1].to > rescue + CLOCK_LEAD_TS) {
         return status_new(INVALID, "archive \"%s\" has no backup from before a rescue at %s", label,
-                          archive_time(a, rescue));
+                          clock_log_text(a, log, rescue));
     }
     choose(l, n, MOMENT_NEWEST, out);
     return NULL;
 }
 
-static struct status *ambiguous(struct arena *a, const char *label, uint64_t before, uint64_t after)
+static struct status *ambiguous(struct arena *a, struct slice log, const char *label,
+                                uint64_t before, uint64_t after)
 {
     struct status *st = status_sql(INVALID, "55000",
                                    "the point in time is ambiguous: it lies between the last "
                                    "backup of \"%s\" before a rescue, and that rescue",
                                    label);
-    return status_hint(st,
-                       "AT %" PRIu64
-                       " (%s) restores what the archive had before the loss. AT %" PRIu64
-                       " (%s) restores what the rescue has kept, which may be less.",
-                       before, archive_time(a, before), after, archive_time(a, after));
+    return status_hint(
+        st,
+        "AT %" PRIu64 " (%s) restores what the archive had before the loss. AT %" PRIu64
+        " (%s) restores what the rescue has kept, which may be less.",
+        before, clock_log_text(a, log, before), after, clock_log_text(a, log, after));
 }
 
 struct status *chain_find(struct fiber *f, struct place *p, const char *label, struct moment at,
@@ -405,13 +417,18 @@ struct status *chain_find(struct fiber *f, struct place *p, const char *label, s
     struct backups l;
     Sherd__V1__ArchiveManifest *m;
     TRY(backups_list(f, p, a, &l));
+    struct slice log = {};
+    if (at.last != UINT64_MAX) {
+        TRY(backups_clock_log(f, p, &l, scratch, &log));
+        TRY(resolve_time(log, &at));
+    }
     if (at.is_rescue) {
-        TRY(choose_before_rescue(f, p, &l, label, at.first, out));
+        TRY(choose_before_rescue(f, p, &l, log, label, at.first, out));
         return load_listed(f, p, &l, a, out);
     }
     choose(&l, l.n, at, out);
     if (out->name == NULL) {
-        return out_of_reach(a, &l, label, at);
+        return out_of_reach(a, &l, log, label, at);
     }
     TRY(manifest_get_without_catalog(f, p, out->name, scratch, &m));
     int before = 0;
@@ -426,10 +443,10 @@ struct status *chain_find(struct fiber *f, struct place *p, const char *label, s
         if (at.first <= old_end && at.last != UINT64_MAX) {
             choose(&l, before, at, out);
         } else if (out->moment < begin) {
-            return ambiguous(a, label, old_end, begin);
+            return ambiguous(a, log, label, old_end, begin);
         }
     }
-    return out->name != NULL ? load_listed(f, p, &l, a, out) : out_of_reach(a, &l, label, at);
+    return out->name != NULL ? load_listed(f, p, &l, a, out) : out_of_reach(a, &l, log, label, at);
 }
 
 /* ---- verifying ---- */
@@ -503,8 +520,8 @@ struct status *backups_verify_as(struct fiber *f, struct place *p, struct verifi
     return NULL;
 }
 
-struct status *backups_find_unfinished(struct fiber *f, struct place *p, uint64_t end,
-                                       struct status **out)
+struct status *backups_find_unfinished(struct fiber *f, struct place *p, struct slice log,
+                                       uint64_t end, struct status **out)
 {
     SCOPED_ARENA(a);
     struct place_files files;
@@ -515,7 +532,8 @@ struct status *backups_find_unfinished(struct fiber *f, struct place *p, uint64_
             *out = status_sql(INVALID, "01000",
                               "the backup that began at %s has no manifest: it is unfinished, or "
                               "that file is lost, so a restore reaches only %s",
-                              archive_time(a, job_of(files.v[i].name)), archive_time(a, end));
+                              clock_log_text(a, log, job_of(files.v[i].name)),
+                              clock_log_text(a, log, end));
         }
     }
     return NULL;
@@ -591,16 +609,15 @@ struct expiry {
     uint64_t newest;              /* chain */
 };
 
-static struct status *plan_expiry(struct fiber *f, struct place *p, int64_t wall_ms, struct arena *a,
-                                  struct expiry *x, struct recovery_window *out)
+static struct status *plan_expiry(struct fiber *f, struct place *p, uint64_t kept_from,
+                                  struct arena *a, struct expiry *x, struct recovery_window *out)
 {
     struct backups l;
     TRY(backups_list(f, p, a, &l));
     *x = (struct expiry){.newest = newest_chain(&l)};
     *out = (struct recovery_window){.begin = l.v[l.n - 1].from};
     for (int i = l.n - 1; i >= 0; i--) {
-        bool stays =
-            x->kept.n == 0 || l.v[i].chain == x->newest || l.v[i].to >= moment_of_wall(wall_ms).first;
+        bool stays = x->kept.n == 0 || l.v[i].chain == x->newest || l.v[i].to >= kept_from;
         for (int k = x->kept.n - 1; k >= 0 && !stays; k--) {
             stays = x->kept.v[k].chain == l.v[i].chain;
         }
@@ -619,20 +636,20 @@ static struct status *plan_expiry(struct fiber *f, struct place *p, int64_t wall
     return NULL;
 }
 
-struct status *backups_window(struct fiber *f, struct place *p, int64_t wall_ms,
+struct status *backups_window(struct fiber *f, struct place *p, uint64_t kept_from,
                               struct recovery_window *out)
 {
     SCOPED_ARENA(a);
     struct expiry x;
-    return plan_expiry(f, p, wall_ms, a, &x, out);
+    return plan_expiry(f, p, kept_from, a, &x, out);
 }
 
-struct status *backups_expire(struct fiber *f, struct place *p, int64_t wall_ms,
+struct status *backups_expire(struct fiber *f, struct place *p, uint64_t kept_from,
                               struct recovery_window *out)
 {
     SCOPED_ARENA(a);
     struct expiry x;
-    TRY(plan_expiry(f, p, wall_ms, a, &x, out));
+    TRY(plan_expiry(f, p, kept_from, a, &x, out));
     for (int i = 0; i < x.expired.n; i++) { /* newest first: what is left is always whole */
         TRY(place_remove(f, p, x.expired.v[i].name));
         TRY(sweep_job(f, p, x.expired.v[i].job, &x.kept));

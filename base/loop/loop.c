@@ -64,16 +64,6 @@ uint64_t loop_clock_ns(struct loop *l)
     return l->ops->clock_ns(l);
 }
 
-int64_t loop_wall_us(struct loop *l)
-{
-    return l->ops->wall_us(l);
-}
-
-int64_t loop_wall_ms(struct loop *l)
-{
-    return loop_wall_us(l) / 1000;
-}
-
 uint64_t loop_random(struct loop *l)
 {
     return l->ops->random(l);

@@ -10,8 +10,17 @@
 #define BASE_LOOP_INTERNAL_H
 
 #include "base/loop.h"
+#include "base/loop/cluster_clock.h"
 
 #include <stddef.h>
+
+struct cluster_clock { /* cluster_clock.c. The offsets count from the monotonic clock. */
+    struct clock_news news;
+    _Atomic int64_t offset_us, timestamp_offset_us;
+    _Atomic int64_t witnessed_offset_us, witnessed_timestamp_offset_us, agreed_until_us;
+    _Atomic uint64_t last_step;
+    _Atomic bool is_set, is_disputed;
+};
 
 struct loop {
     const struct loop_ops *ops;
@@ -38,6 +47,7 @@ struct loop {
     bool expects_post;             /* loop_expect_post() was called in this turn */
     uint64_t mail_count;           /* how often the mailbox had something */
     uint64_t lendable_from_ns;     /* atomic; UINT64_MAX while it is borrowed: base/loop/borrow.h */
+    struct cluster_clock clock;    /* of loop 0 */
 };
 
 /* The loop whose code this thread is running, or NULL. */

@@ -209,10 +209,19 @@ static const char *scope_sql(struct wish *w)
 
 /* ---- by the files ---- */
 
-static struct status *list(const struct wish *w, struct place *p)
+static struct status *read_clock_log(const struct wish *w, struct place *p, struct slice *out)
 {
     struct backups l;
     TRY(backups_list(NULL, p, w->a, &l));
+    return backups_clock_log(NULL, p, &l, w->a, out);
+}
+
+static struct status *list(const struct wish *w, struct place *p)
+{
+    struct backups l;
+    struct slice log;
+    TRY(backups_list(NULL, p, w->a, &l));
+    TRY(backups_clock_log(NULL, p, &l, w->a, &log));
     if (!w->is_json) {
         printf("%-7s  %-26s  %-26s  %12s  SCOPE\n", "KIND", "FROM", "TO", "BYTES");
     }
@@ -221,7 +230,7 @@ static struct status *list(const struct wish *w, struct place *p)
         Sherd__V1__ArchiveManifest *m;
         TRY(manifest_get_without_catalog(NULL, p, b->name, a, &m));
         const char *kind = b->chain == b->job ? "full" : "changes";
-        const char *from = archive_time(a, b->from), *to = archive_time(a, b->to);
+        const char *from = clock_log_text(a, log, b->from), *to = clock_log_text(a, log, b->to);
         if (w->is_json) {
             printf("%c{\"kind\": \"%s\", \"from_time\": \"%s\", \"to_time\": \"%s\", \"from_ts\": "
                    "%" PRIu64 ", \"to_ts\": %" PRIu64 ", \"manifest\": \"%s\", \"bytes\": %" PRIu64
@@ -241,11 +250,13 @@ static struct status *verify(const struct wish *w, struct place *p)
     struct verification v = {.is_quick = w->is_quick};
     struct status *warning;
     TRY(backups_verify_as(NULL, p, &v));
-    TRY(backups_find_unfinished(NULL, p, v.end, &warning));
+    struct slice log;
+    TRY(read_clock_log(w, p, &log));
+    TRY(backups_find_unfinished(NULL, p, log, v.end, &warning));
     printf(w->is_json ? "{\"ok\": true, \"backups\": %d, \"bytes\": %" PRIu64
                         ", \"window_end\": \"%s\"}\n"
                       : "ok; backups: %d, bytes of rows: %" PRIu64 "\nthe backups end at %s\n",
-           v.count, v.bytes, archive_time(w->a, v.end));
+           v.count, v.bytes, clock_log_text(w->a, log, v.end));
     if (warning != NULL) {
         (void)fprintf(stderr, "WARNING:  %s\n", warning->message);
         status_free(warning);
@@ -257,9 +268,12 @@ static struct status *expire(const struct wish *w, struct place *p)
 {
     struct recovery_window left;
     int64_t now_ms = (int64_t)time(NULL) * 1000;
-    TRY(backups_expire(NULL, p, now_ms - (int64_t)archive_duration_ms(w->keep), &left));
+    struct slice log;
+    TRY(read_clock_log(w, p, &log));
+    uint64_t kept_from = clock_log_latest(log, now_ms - (int64_t)archive_duration_ms(w->keep));
+    TRY(backups_expire(NULL, p, kept_from, &left));
     printf(w->is_json ? "{\"window_start\": \"%s\"}\n" : "the backups begin at %s\n",
-           archive_time(w->a, left.begin));
+           clock_log_text(w->a, log, left.begin));
     return NULL;
 }
 
@@ -285,7 +299,7 @@ static bool read_moment(const char *text, struct moment *out)
     }
     at = at != NULL && *at != '\0' ? strptime(at, "%z", &tm) : at;
     ms -= tm.tm_gmtoff * 1000;
-    *out = moment_of_wall(ms + timegm(&tm) * 1000);
+    *out = MOMENT_AT(ms + timegm(&tm) * 1000);
     return at != NULL && *at == '\0';
 }
 
@@ -308,7 +322,7 @@ static struct status *dry_run(const struct wish *w, struct place *p)
     }
     printf(w->is_json ? "{\"moment\": \"%s\", \"backups\": %d, \"bytes\": %" PRIu64 "}\n"
                       : "as of %s; backups to read: %d, bytes of rows: %" PRIu64 "\n",
-           archive_time(w->a, c.moment), c.n, bytes);
+           clock_log_text(w->a, pb_slice(c.v[0]->clock_log), c.moment), c.n, bytes);
     return NULL;
 }
 

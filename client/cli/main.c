@@ -255,6 +255,22 @@ static const struct command {
      "\n"
      "exit codes: 0 no harm was found; 1 the migration failed, or a recent statement would fail\n"
      "or lose its index; 2 no connection or invalid arguments\n"},
+    {"clock", command_clock, "confirm the time after all clocks have jumped",
+     "usage: sherd clock confirm [-h HOST] [-p PORT]\n"
+     "\n"
+     "When the clocks of a majority jump, or the cluster starts after a long stop, nothing "
+     "expires\n"
+     "for up to ten minutes, and backups do not age by the jump. This command says that the "
+     "clocks\n"
+     "are right. Rows, databases, slots and backups that have expired by them are then deleted, "
+     "so\n"
+     "check the clocks first.\n"
+     "\n"
+     "  -h HOST, -p PORT  any node (default 127.0.0.1, gRPC port 7433)\n"
+     "  --certs DIR       connect with TLS; see \"sherd help cert\"\n"
+     "  --help            show this text\n"
+     "\n"
+     "exit codes: 0 success; 1 nothing was done; 2 no connection or invalid arguments\n"},
     {"rescue", command_rescue, "recover after a majority of the replicas is permanently lost",
      "usage: sherd rescue --lost N,M [--cluster NAME --accept-loss] [-h HOST] [-p PORT]\n"
      "       sherd rescue --acknowledge [-h HOST] [-p PORT]\n"

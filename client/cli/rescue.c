@@ -7,14 +7,12 @@
 #include <getopt.h>
 #include <inttypes.h>
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
 
 #define CALL_MS 40000
 #define POLL_US 250000
 #define LOST_MAX 256
 #define METADATA_GROUP 1
-#define COUNTER_BITS 20 /* of a timestamp, below its milliseconds */
 
 struct command {
     const char *host;
@@ -23,15 +21,10 @@ struct command {
     uint64_t lost[LOST_MAX];
 };
 
-static void print_moment(uint64_t timestamp)
+static void print_moment(struct slice clock_log, uint64_t timestamp)
 {
-    uint64_t ms = timestamp >> COUNTER_BITS;
-    time_t seconds = (time_t)(ms / 1000);
-    struct tm tm = {0};
-    char text[32] = "";
-    (void)gmtime_r(&seconds, &tm);
-    (void)strftime(text, sizeof(text), "%Y-%m-%d %H:%M:%S", &tm);
-    printf("%s.%03u+00", text, (unsigned)(ms % 1000));
+    SCOPED_ARENA(a);
+    printf("%s", clock_log_text(a, clock_log, timestamp));
 }
 
 static bool is_control(const char *c)
@@ -86,11 +79,11 @@ static void print_tables(const Sherd__V1__RescuedShard *x)
     printf("%s\n", (const char *)line.data);
 }
 
-static void print_loss(const Sherd__V1__RescuedShard *x)
+static void print_loss(struct slice clock_log, const Sherd__V1__RescuedShard *x)
 {
     if (x->shard_id == METADATA_GROUP) {
         printf("  metadata: the copy of node %" PRIu64 ", as of about ", x->node_id);
-        print_moment(x->last_commit);
+        print_moment(clock_log, x->last_commit);
         printf("; repeat later schema changes, in their order. Roles, passwords and grants were "
                "rolled back too: check who may log in");
     } else if (x->node_id == 0) {
@@ -101,7 +94,7 @@ static void print_loss(const Sherd__V1__RescuedShard *x)
     } else {
         printf("  shard %" PRIu64 ": the copy of node %" PRIu64 ", last commit at ", x->shard_id,
                x->node_id);
-        print_moment(x->last_commit);
+        print_moment(clock_log, x->last_commit);
     }
     print_tables(x);
 }
@@ -129,7 +122,7 @@ static void print_restores(const Sherd__V1__MetaStatusReply *r)
         rescued_ms =
             r->rescued[i]->rescued_at_ms < rescued_ms ? r->rescued[i]->rescued_at_ms : rescued_ms;
     }
-    const char *time = archive_time(a, moment_of_wall((int64_t)rescued_ms).first);
+    const char *time = time_text(a, (int64_t)rescued_ms);
     for (size_t i = 0; i < r->n_rescued; i++) {
         for (size_t k = 0; k < r->rescued[i]->n_tables; k++) {
             const char *name = r->rescued[i]->tables[k];
@@ -164,7 +157,7 @@ void cluster_print_losses(const Sherd__V1__MetaStatusReply *r)
     }
     printf("\nRESCUED: later commits may be lost, also parts of transactions.\n");
     for (size_t i = 0; i < r->n_rescued; i++) {
-        print_loss(r->rescued[i]);
+        print_loss(pb_slice(r->clock_log), r->rescued[i]);
     }
     print_restores(r);
     printf("\"sherd rescue --acknowledge\" clears this notice.\n");

@@ -428,8 +428,8 @@ static void print_archives(const Sherd__V1__MetaStatusReply *r)
         }
         bool is_long = x->restore_ms >= 120000;
         printf("\" passed a trial restore at %s. A restore takes about %" PRIu64 " %s.\n",
-               archive_time(a, moment_of_wall(x->trial_passed_ms).first),
-               1 + x->restore_ms / (is_long ? 60000 : 1000), is_long ? "minutes" : "s");
+               time_text(a, x->trial_passed_ms), 1 + x->restore_ms / (is_long ? 60000 : 1000),
+               is_long ? "minutes" : "s");
     }
 }
 

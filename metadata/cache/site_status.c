@@ -1,11 +1,12 @@
 /* See metadata/site_status.h. */
 #include "metadata/site_status.h"
 
+#include "api/timestamps.h"
 #include "base/order.h"
 #include "keys.h"
+#include "metadata/cluster_time.h"
 #include "metadata/holds.h"
 #include "metadata/site.h"
-#include "metadata/timestamps.h"
 
 #define ROLE(x) SHERD__V1__SITE_ROLE__SITE_##x
 #define FOLLOW(x) SHERD__V1__FOLLOW_STATE__FOLLOW_##x
@@ -56,6 +57,21 @@ static void read_standby(struct meta_client *c, struct arena *a, struct site_sta
     }
 }
 
+struct slice site_clock_log(struct meta_client *c, struct arena *a)
+{
+    const Sherd__V1__SiteDesc *site = record_of(
+        c, a, meta_key_in(a, META_PREFIX_SITE, SITE_JOB_ID, 8), &sherd__v1__site_desc__descriptor);
+    const Sherd__V1__StandbyProgress *p =
+        record_of(c, a, slice_str(META_KEY_PROGRESS), &sherd__v1__standby_progress__descriptor);
+    bool follows = site != NULL && (site->role == ROLE(STANDBY) || site->role == ROLE(PROMOTING));
+    return follows && p != NULL ? pb_slice(p->clock_log) : arena_copy(a, meta_clock_log(c));
+}
+
+const char *site_time_text(struct meta_client *c, struct arena *a, uint64_t moment)
+{
+    return clock_log_text(a, site_clock_log(c, a), moment);
+}
+
 bool site_is_waiting(const Sherd__V1__SiteDesc *site)
 {
     return (site->role == ROLE(DEMOTING) || site->role == ROLE(DEMOTED)) && site->change != NULL &&
@@ -76,8 +92,6 @@ static void read_primary(struct meta_client *c, const Sherd__V1__StandbyFeed *fe
     if (!change->must_tell && hold != NO_HOLD &&
         (feed->revision != 0 || hold == change->promoted)) {
         s->stored = hold;
-        /* Timestamps stand still while they are ahead of the clock. */
-        s->stored_ms = feed->moved_ms < tso_wall_ms(s->stored) ? feed->moved_ms : 0;
     }
     if (site_is_waiting(s->site)) {
         s->state = "waiting for the other site";
@@ -89,7 +103,7 @@ static void read_primary(struct meta_client *c, const Sherd__V1__StandbyFeed *fe
         s->is_stuck = feed->lost_reason[0] != '\0';
         s->state = s->is_stuck ? "hold lost" : s->stored == 0 ? "copying" : "feeding";
         s->error = feed->lost_reason;
-        s->contact_ms = feed->confirmed != 0 ? tso_wall_ms(feed->confirmed) : 0;
+        s->contact_ms = feed->confirmed != 0 ? meta_time_ms(c, feed->confirmed) : 0;
     }
 }
 
@@ -129,7 +143,7 @@ bool site_status_read(struct meta_client *c, struct arena *a, int64_t now_ms,
     } else {
         read_standby(c, a, out);
     }
-    out->stored_ms = out->stored_ms != 0 ? out->stored_ms : tso_wall_ms(out->stored);
+    out->stored_ms = out->stored_ms != 0 ? out->stored_ms : meta_time_ms(c, out->stored);
     int64_t lag_ms = now_ms - out->stored_ms;
     out->lag_ms = out->stored == 0 ? -1 : lag_ms > 0 ? lag_ms : 0;
     return true;

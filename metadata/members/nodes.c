@@ -381,11 +381,11 @@ uint64_t meta_gc_watermark_for(struct meta_server *s, uint32_t ttl_s)
 {
     /* From timestamps that were handed out, not from the clock: never above what a reader can hold.
      */
-    uint64_t ttl = tso_of_wall((int64_t)ttl_s * 1000);
-    if (s->tso.last <= ttl) {
+    uint64_t aged = timekeeper_aged(s, (uint64_t)ttl_s * 1000);
+    if (aged == 0) {
         return 0;
     }
-    struct watermark w = {s, arena_create(0), s->tso.last - ttl, false};
+    struct watermark w = {s, arena_create(0), aged, false};
     omap_scan_prefix(&s->fsm.map, slice_str(META_PREFIX_NODE), watermark_node, &w);
     arena_destroy(w.arena);
     uint64_t hold = meta_collection_hold(&s->fsm.map);
@@ -499,6 +499,7 @@ struct status *meta_handle_heartbeat(struct fiber *f, struct rpc_context *ctx, c
     *out_reply = reply;
     if (r->changes_since != 0 && meta_node_seen(s, r->node_id) == NULL) {
         reply->wants_all = true; /* until then it is not heard: it would seem to have no replicas */
+        reply->time = timekeeper_tell(s, ctx->arena);
         return NULL;
     }
     struct meta_node_seen *seen = seen_get(s, r->node_id);
@@ -506,6 +507,7 @@ struct status *meta_handle_heartbeat(struct fiber *f, struct rpc_context *ctx, c
     seen->incarnation = r->incarnation;
     seen->heard_ns = loop_now_ns(s->loop);
     seen->oldest_snapshot = r->oldest_snapshot;
+    timekeeper_take(s, seen, r->clock);
     long_running_take(seen, r);
     node_health_take(seen, r->health);
     seen->drains_ns = !drains ? 0 : seen->drains_ns != 0 ? seen->drains_ns : seen->heard_ns;
@@ -533,6 +535,8 @@ struct status *meta_handle_heartbeat(struct fiber *f, struct rpc_context *ctx, c
     reply->gc_watermark = watermark_for_heartbeat(s);
     tell_low_nodes(s, ctx->arena, reply);
     reply->is_confirmed = !status_consume(meta_confirm(f, s)); /* The rest holds without that. */
+    status_free(timekeeper_look(f, s)); /* The reply then says that the time is not agreed. */
+    reply->time = timekeeper_tell(s, ctx->arena);
     return NULL;
 }
 

@@ -28,7 +28,6 @@
 #include <inttypes.h>
 
 #define SILENT_MS 60000u /* a node is given up no sooner, unless it has lost its replicas by then */
-#define JUMP_MS 60000
 #define TABLES_MAX 100u /* named for one shard */
 #define REFUSE(...) status_sql(INVALID, "55000", __VA_ARGS__)
 
@@ -176,10 +175,9 @@ static uint64_t written_at(const struct meta_fsm *fsm)
 
 static void jump(struct meta_batch *b, uint64_t rescues, int64_t wall_ms)
 {
-    uint64_t now = tso_of_wall(wall_ms), limit = b->fsm->tso_limit;
     b->revision += rescues * META_RESCUE_REVISIONS;
     if (!bug_on(BUG_RESCUE_NO_JUMP)) {
-        b->tso_limit = (now > limit ? now : limit) + tso_of_wall(JUMP_MS);
+        timekeeper_rescue(b, written_at(b->fsm), wall_ms);
         for (unsigned kind = META_ID_OBJECT; kind <= META_ID_INCARNATION; kind++) {
             meta_batch_allocate(b, kind, rescues * META_RESCUE_IDS);
         }
@@ -248,7 +246,7 @@ static struct status *rescue_group(struct fiber *f, struct group_host *h,
     TRY(st);
     *out = (struct rescue_copy){.last_term = group_last_term(g),
                                 .last_index = group_last_index(g),
-                                .wall_ms = tso_wall_ms(written_at(fsm))};
+                                .wall_ms = timekeeper_time_ms(fsm, written_at(fsm))};
     size_t count = group_config(g, out->members, GROUP_REPLICAS_MAX);
     out->member_count = count < GROUP_REPLICAS_MAX ? count : GROUP_REPLICAS_MAX;
     struct group_replica own = {group_replica_id(g) + META_RESCUE_IDS, node->node_id, true};

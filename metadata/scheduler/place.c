@@ -912,7 +912,7 @@ static struct status *collect_in(struct fiber *f, struct meta_sched *m, struct a
     uint64_t watermark = is_early ? meta_gc_watermark_for(s, ttl_s) : s->gc_watermark;
     uint64_t step_ms = (uint64_t)ttl_s * 1000 / 2; /* A pass looks up each row that has history. */
     uint64_t step = tso_of_wall((int64_t)(step_ms < sched_gc_step_ms ? sched_gc_step_ms : step_ms));
-    uint64_t now_ts = tso_of_wall(loop_wall_ms(s->loop));
+    uint64_t now_ts = tso_of_wall(meta_oracle_now_ms(s));
     /* By the clock a pass is due, but nobody has asked for a timestamp lately. */
     *io_is_stale |= ss->gc_watermark < ss->active_ts && now_ts > s->tso.last + step / 4 &&
                     now_ts > ss->gc_watermark + step + tso_of_wall((int64_t)ttl_s * 1000);

@@ -47,12 +47,12 @@ static void tso_extend_done(struct group_proposal *p, struct status *st)
 
 static void tso_extend(struct meta_server *s, uint64_t count)
 {
-    if (s->tso_in_flight || !s->is_leading) {
+    if (s->tso_in_flight || !s->is_leading || !s->time.is_started) {
         return;
     }
     struct meta_batch b;
     struct buf data = {0};
-    s->tso_proposed = tso_next_limit(&s->tso, loop_wall_ms(s->loop), count);
+    s->tso_proposed = tso_next_limit(&s->tso, meta_oracle_now_ms(s), count);
     meta_batch_init(&b, &s->fsm);
     b.tso_limit = s->tso_proposed;
     meta_batch_encode(&b, &data);
@@ -76,7 +76,7 @@ static void tso_timer_fire(struct timer *t)
     if (!s->is_leading || loop_now_ns(s->loop) - s->tso_asked_ns > ms_to_ns(TSO_IDLE_MS)) {
         return;
     }
-    if (tso_left_ms(&s->tso, loop_wall_ms(s->loop)) < TSO_EXTEND_BELOW_MS) {
+    if (tso_left_ms(&s->tso, meta_oracle_now_ms(s)) < TSO_EXTEND_BELOW_MS) {
         tso_extend(s, 1);
     }
     cond_broadcast(&s->tso_cond);
@@ -153,7 +153,8 @@ bool oracle_share_take(struct oracle_share *x, struct loop *l, uint64_t *out_ts)
         return false;
     }
     struct tso *tso = __atomic_load_n(&x->tso, __ATOMIC_SEQ_CST);
-    if (tso == NULL || loop_clock_ns(l) >= until_ns || !tso_take(tso, loop_wall_ms(l), 1, out_ts)) {
+    if (tso == NULL || loop_clock_ns(l) >= until_ns ||
+        !tso_take(tso, tso_now_ms(tso, loop_clock_ns(l)), 1, out_ts)) {
         return false;
     }
     metric_add(x->taken, 1);
@@ -177,11 +178,11 @@ void meta_oracle_lead(struct meta_server *s)
 {
     share_withdraw(s);
     tso_start(&s->tso, s->fsm.tso_limit);
-    int64_t ahead_ms = tso_wall_ms(s->tso.limit) - loop_wall_ms(s->loop);
-    if (ahead_ms > 3600 * 1000) {
-        LOGW("metadata", "timestamps are %lld s ahead of this node's clock",
-             (long long)ahead_ms / 1000);
-    }
+    timekeeper_lead(s);
+}
+
+void meta_oracle_open(struct meta_server *s)
+{
     s->tso_asked_ns = loop_now_ns(s->loop);
     tso_extend(s, 1);
     timer_start(s->loop, &s->tso_timer, ms_to_ns(TSO_EXTEND_BELOW_MS / 4));
@@ -197,12 +198,12 @@ void meta_oracle_stop(struct meta_server *s)
 /* From the open window, in this turn. The caller has confirmed the leadership (T2). */
 static bool oracle_take(struct meta_server *s, uint32_t count, uint64_t *out_first)
 {
-    int64_t wall_ms = loop_wall_ms(s->loop);
+    int64_t wall_ms = meta_oracle_now_ms(s);
     note_asked(s);
     if (s->tso_share != NULL && !timer_is_armed(&s->tso_share_timer) && loops_up(s->loop) > 1) {
         share_renew(s);
     }
-    bool ok = tso_take(&s->tso, wall_ms, count, out_first);
+    bool ok = s->time.is_started && tso_take(&s->tso, wall_ms, count, out_first);
     if (!ok || tso_left_ms(&s->tso, wall_ms) < TSO_EXTEND_BELOW_MS) {
         tso_extend(s, count);
     }
@@ -261,6 +262,7 @@ struct status *meta_handle_timestamp_wait(struct fiber *f, struct rpc_context *c
     metric_add(waits_metric, 1);
     for (;;) {
         TRY(meta_serving(f, s));
+        TRY(timekeeper_start(f, s));
         uint64_t term = s->term;
         TRY(meta_confirm(f, s));
         /* The confirmation was for the leader of that term, its window included. */

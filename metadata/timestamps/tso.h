@@ -2,16 +2,14 @@
  * The arithmetic of the timestamp oracle (docs: rules T1 and T2), without clock, lease or log:
  * those are the caller's (server.c).
  *
- * A timestamp is milliseconds of the wall clock << 20 | a counter. The oracle hands out max(last +
- * 1, wall) and only below `limit`, which is committed in the group's log: a new leader starts at
- * the limit it finds there, which no earlier leader has reached. The clock makes timestamps
- * readable; it decides nothing: a clock that jumps back is outrun by last + 1, one that jumps ahead
- * takes the limit with it.
+ * A timestamp is milliseconds << 20 | a counter. The oracle hands out max(last + 1, now) and only below
+ * `limit`, which is committed in the group's log: a new leader starts at the limit it finds there, which
+ * no earlier leader has reached. So their order rests on no clock. timekeeper.h decides what now is.
  */
 #ifndef METADATA_TSO_H
 #define METADATA_TSO_H
 
-#include "metadata/timestamps.h"
+#include "api/timestamps.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -21,7 +19,14 @@ struct tso {
     _Atomic uint64_t last;           /* newest one handed out, or below the start of this leader */
     _Atomic uint64_t limit;          /* committed: everything handed out is below it */
     _Atomic uint64_t backward_until; /* 0 but for the planted bug */
+    _Atomic int64_t offset_us;       /* of the timestamps from the monotonic clock */
 };
+
+/* The argument `wall_ms` of the functions below. */
+static inline int64_t tso_now_ms(const struct tso *t, uint64_t monotonic_ns)
+{
+    return ((int64_t)(monotonic_ns / 1000) + t->offset_us) / 1000;
+}
 
 /* A new leader with the limit of the log: nothing can be handed out before tso_extended(). */
 void tso_start(struct tso *t, uint64_t committed_limit);

@@ -9,16 +9,17 @@
 #include "branch_check.h"
 
 #include "api/archive_messages.h"
+#include "api/timestamps.h"
 #include "catalog/table.h"
 #include "metadata/large_catalog.h"
 #include "metadata/rescue.h"
-#include "metadata/timestamps.h"
 #include "session/functions/sequence_blocks.h"
 
 #include "base/buggify.h"
 #include "base/check.h"
 #include "base/log.h"
 #include "base/turn.h"
+#include "metadata/cluster_time.h"
 
 enum { LANES_A_NODE = 2, LANES_MAX = 64, PROGRESS_BYTES_PER_MS = 1024 };
 
@@ -108,7 +109,7 @@ static struct status *note_rescue(struct fiber *f, const struct job_run *run,
         TRY(archive_read(&d, run->job->archive, &x));
     }
     int64_t ms = rescue_is_pending(r->meta) ? loop_wall_ms(r->loop) : archive_rescued_ms(r, x);
-    uint64_t ts = moment_of_wall(ms).first;
+    uint64_t ts = clock_log_latest(meta_clock_log(r->meta), ms);
     m->rescued_at = x != NULL && (ts > m->from || ms > x->last_full_ms) ? ts : 0;
     return NULL;
 }
@@ -133,6 +134,7 @@ struct status *backup_survey(struct fiber *f, struct job_run *run, struct arena 
     q.from = m->from = job->from != 0 ? job->from : m->to;
     q.job_id = job->id;
     TRY(close_shards(f, r, m->to));
+    m->clock_log = pb_bytes(arena_copy(a, meta_clock_log(r->meta)));
     TRY(meta_call(f, r->meta, RPC_META_PAST, &q, a, (void **)&past));
     m->catalog = past->catalog;
     m->n_catalog = past->n_catalog;
@@ -310,11 +312,11 @@ static bool may_have_chain(struct ddl *d, struct place *p, uint64_t chain)
     return has;
 }
 
-/* Expiry never moves the beginning past before_ms. If something else has removed the oldest backups, the
+/* Expiry never moves the beginning past kept_from. If something else has removed the oldest backups, the
  * time that they covered counts as a gap. */
-static void note_window(Sherd__V1__ArchiveDesc *x, struct recovery_window left, int64_t before_ms)
+static void note_window(Sherd__V1__ArchiveDesc *x, struct recovery_window left, uint64_t kept_from)
 {
-    if (left.gap_to == 0 && tso_wall_ms(left.begin) > before_ms &&
+    if (left.gap_to == 0 && left.begin > kept_from &&
         (left.begin > x->begin || left.begin == x->gap_to)) {
         left.gap_from = left.begin > x->begin ? x->begin : x->gap_from;
         left.gap_to = left.begin;
@@ -347,14 +349,15 @@ static void note_expiry(struct ddl *d, struct place *p, Sherd__V1__ArchiveDesc *
 /* The window moves before backup_expire() deletes anything, so it never promises what is gone. */
 static void move_window(struct ddl *d, const struct backup *b, Sherd__V1__ArchiveDesc *x)
 {
-    int64_t before_ms = loop_wall_ms(d->router->loop) - (int64_t)x->keep_ms;
+    uint64_t kept_from = meta_aged(d->router->meta, x->keep_ms);
     struct recovery_window left = {x->begin, x->gap_from, x->gap_to, false};
-    struct status *st = x->job != 0 || x->full_job != 0 || place_is_restored_from(d->router, x->url, 0)
-                            ? NULL
-                            : backups_window(d->f, b->place, before_ms, &left);
+    struct status *st =
+        x->job != 0 || x->full_job != 0 || place_is_restored_from(d->router, x->url, 0)
+            ? NULL
+            : backups_window(d->f, b->place, kept_from, &left);
     if (st == NULL) {
-        note_window(x, left, before_ms);
-        b->run->expiry_ms = left.has_expired ? before_ms : 0;
+        note_window(x, left, kept_from);
+        b->run->kept_from = left.has_expired ? kept_from : 0;
     }
     note_expiry(d, b->place, x, st);
     status_free(st);
@@ -381,14 +384,14 @@ void backup_expire(struct fiber *f, const struct job_run *run)
 {
     struct router *r = run->router;
     struct held_job only_one; /* No job has the id of an archive. */
-    if (run->expiry_ms == 0 || !held_job_take(r, &only_one, JOB_COPY, run->archive_id)) {
+    if (run->kept_from == 0 || !held_job_take(r, &only_one, JOB_COPY, run->archive_id)) {
         return;
     }
     SCOPED_ARENA(a);
     struct place *p = NULL;
     struct recovery_window left;
     struct status *outcome = place_open_own(f, r, a, run->job->url, &p), *st = NULL;
-    outcome = outcome != NULL ? outcome : backups_expire(f, p, run->expiry_ms, &left);
+    outcome = outcome != NULL ? outcome : backups_expire(f, p, run->kept_from, &left);
     for (bool tries = !r->is_closing; tries; tries = status_is(st, STATUS_CONFLICT)) {
         status_free(st);
         st = end_expiry(f, run, p, outcome);
@@ -408,7 +411,7 @@ static void advance(struct ddl *d, const struct backup *b, Sherd__V1__ArchiveDes
     bool is_full = x->full_job == m->job;
     char *expiry_error = has_expiry_failed(x) ? x->error : NULL;
     b->run->archive_id = x->id;
-    b->run->expiry_ms = 0;
+    b->run->kept_from = 0;
     *(is_full ? &x->full_job : &x->job) = 0;
     x->error = arena_strdup(d->a, "");
     x->begin = x->begin != 0 ? x->begin : m->from;
@@ -430,7 +433,7 @@ static void advance(struct ddl *d, const struct backup *b, Sherd__V1__ArchiveDes
     } else {
         move_window(d, b, x);
     }
-    if (b->run->expiry_ms != 0 && expiry_error != NULL) { /* until an expiry has succeeded */
+    if (b->run->kept_from != 0 && expiry_error != NULL) { /* until an expiry has succeeded */
         x->error = expiry_error;
     }
     ddl_put(d, archive_key(d, x->name), x);

@@ -4,6 +4,7 @@
 #include "ddl/copy/branch_spans.h"
 
 #include "base/buggify.h"
+#include "metadata/cluster_time.h"
 
 struct closing {
     const struct catalog *catalog;
@@ -82,7 +83,7 @@ struct status *branch_survey(struct fiber *f, struct job_run *run, struct arena 
     }
     if (database.message == NULL) {
         return status_sql(NOT_FOUND, "3D000", "template database \"%s\" did not exist at %s",
-                          x->from->name, archive_time(a, q.from));
+                          x->from->name, meta_time_text(r->meta, a, q.from));
     }
     Sherd__V1__ArchiveManifest *m = ARENA_NEW(a, Sherd__V1__ArchiveManifest);
     sherd__v1__archive_manifest__init(m);

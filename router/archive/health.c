@@ -4,9 +4,10 @@
 #include "verify_definitions.h"
 
 #include "api/archive_messages.h"
+#include "api/timestamps.h"
 #include "base/catalog_memory.h"
 #include "base/log.h"
-#include "metadata/timestamps.h"
+#include "metadata/cluster_time.h"
 
 #define RETRY_MS (DAY_MS / 4) /* after a verification that has come to no verdict */
 
@@ -96,7 +97,8 @@ struct status *health_verify(struct fiber *f, struct router *r, const char *url,
         st = find_last(f, r, p, name, v);
     } else if (st == NULL && session != NULL) {
         struct status *warning;
-        st = backups_find_unfinished(f, p, v->end, &warning);
+        st =
+            backups_find_unfinished(f, p, arena_copy(a, meta_clock_log(r->meta)), v->end, &warning);
         if (warning != NULL) {
             session_notice(session, warning, "WARNING");
         }
@@ -148,13 +150,13 @@ static struct status *run_verification(struct fiber *f, struct active_job *job)
 const struct job_kind verify_job_kind = {
     .name = "verify", .run = run_verification, .is_restricted = true};
 
-static bool is_due(const Sherd__V1__ArchiveDesc *x, int64_t now_ms)
+static bool is_due(struct router *r, const Sherd__V1__ArchiveDesc *x, int64_t now_ms)
 {
     int64_t period = (int64_t)health_period_ms(x), since_try = imaxabs(now_ms - x->verify_tried_ms);
     if (x->damage[0] != '\0') {
         return since_try >= period;
     }
-    int64_t last_ms = x->verified_ms != 0 ? x->verified_ms : tso_wall_ms(x->id);
+    int64_t last_ms = x->verified_ms != 0 ? x->verified_ms : meta_time_ms(r->meta, x->id);
     return imaxabs(now_ms - last_ms) >= period &&
            since_try >= (period < RETRY_MS ? period : RETRY_MS);
 }
@@ -163,7 +165,7 @@ struct status *health_look(struct ddl *d, Sherd__V1__ArchiveDesc *x)
 {
     struct router *r = d->router;
     int64_t now_ms = loop_wall_ms(r->loop);
-    if (x->end == 0 || !is_due(x, now_ms) || registry_count(r, JOB_VERIFY) > 0) {
+    if (x->end == 0 || !is_due(r, x, now_ms) || registry_count(r, JOB_VERIFY) > 0) {
         return NULL;
     }
     x->verify_tried_ms = now_ms;

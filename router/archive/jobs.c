@@ -3,13 +3,14 @@
 #include "plan.h"
 #include "trial.h"
 
+#include "api/timestamps.h"
 #include "base/audit.h"
 #include "base/catalog_memory.h"
 #include "base/log.h"
-#include "metadata/uncataloged.h"
 #include "catalog/site.h"
+#include "metadata/cluster_time.h"
 #include "metadata/jobs.h"
-#include "metadata/timestamps.h"
+#include "metadata/uncataloged.h"
 
 #include <stdio.h>
 
@@ -39,7 +40,7 @@ const char *archive_state(struct router *r, const Sherd__V1__ArchiveDesc *x, con
 {
     *out_error = x->damage[0] != '\0'
                      ? x->damage
-                     : archive_failure(x, tso_wall_ms(x->id), loop_wall_ms(r->loop));
+                     : archive_failure(x, meta_time_ms(r->meta, x->id), loop_wall_ms(r->loop));
     return x->damage[0] != '\0'  ? "damaged"
            : x->is_paused        ? "paused"
            : **out_error != '\0' ? "failing"
@@ -280,7 +281,7 @@ static void clean_up(struct fiber *f, struct job_run *run)
 static void audit_job(const struct job_run *run)
 {
     struct audit *a = run->router->audit;
-    int64_t ms = loop_wall_ms(run->router->loop) - tso_wall_ms(run->job->id);
+    int64_t ms = loop_wall_ms(run->router->loop) - meta_time_ms(run->router->meta, run->job->id);
     if (audit_begin(a, "job")) {
         audit_number(a, "job", run->job->id);
         audit_name(a, "by", run->job->is_scheduled ? "schedule" : "statement");
@@ -353,7 +354,6 @@ static struct status *run_job(struct fiber *f, struct active_job *job)
 
 static void decode(struct router *r, struct arena *a, const void *record, struct job_info *out)
 {
-    (void)r;
     const Sherd__V1__ArchiveJob *job = record;
     out->kind = job->move != NULL ? "reshard" : job->is_restore ? "restore" : "backup";
     out->state = job->is_cancelled                     ? "aborted"
@@ -364,7 +364,7 @@ static void decode(struct router *r, struct arena *a, const void *record, struct
     out->statement = job->what;
     out->table_id = move_table_id(a, job);
     out->error = job->waits_for;
-    out->started_ms = tso_wall_ms(job->id);
+    out->started_ms = meta_time_ms(r->meta, job->id);
     out->has_percent = true;
     out->percent = job->percent;
     out->bytes = job->bytes;
@@ -415,7 +415,6 @@ const struct job_kind copy_job_kind = {.name = "backup",
 static void decode_failure(struct router *r, struct arena *a, const void *record,
                            struct job_info *out)
 {
-    (void)r;
     (void)a;
     const Sherd__V1__ArchiveJob *job = record;
     out->state = "failed";
@@ -423,7 +422,7 @@ static void decode_failure(struct router *r, struct arena *a, const void *record
     out->node_id = job->node_id;
     out->statement = job->what;
     out->error = job->waits_for;
-    out->started_ms = tso_wall_ms(job->id);
+    out->started_ms = meta_time_ms(r->meta, job->id);
     out->due_ms = (int64_t)job->to + FAILURE_KEPT_MS;
 }
 

@@ -62,7 +62,8 @@ struct job_run { /* a job on this loop */
     struct status *st;
     uint64_t moment; /* of a backup that has ended well */
     uint64_t archive_id;
-    int64_t expiry_ms; /* It has found backups that no moment from this time on needs; 0: none. */
+    uint64_t
+        kept_from; /* It has found backups that no moment from this timestamp on needs; 0: none. */
 };
 
 /* ---- records (jobs.c) ---- */
@@ -114,7 +115,7 @@ struct status *backup_begin(struct ddl *d, Sherd__V1__ArchiveDesc *archive, bool
                             struct active_job **out) STATUS_MUST_CHECK;
 struct status *backup_run(struct fiber *f, struct job_run *run) STATUS_MUST_CHECK;
 struct status *backup_undo(struct fiber *f, struct job_run *run) STATUS_MUST_CHECK;
-/* After the job's end, so that the next backups need not wait: deletes those that run->expiry_ms selects.
+/* After the job's end, so that the next backups need not wait: deletes those that run->kept_from selects.
  * Its trouble is shown in the archive, and does not undo the backup. */
 void backup_expire(struct fiber *f, const struct job_run *run);
 /* Of a job with a hold: the manifest of a backup up to now, with no rows read yet. */

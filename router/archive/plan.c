@@ -8,21 +8,22 @@
 #include "catalog/acl.h"
 #include "analyze/analyze.h"
 
-#include "ddl/publication/strict.h"
-#include "schema/logging.h"
 #include "base/buggify.h"
 #include "base/log.h"
 #include "base/order.h"
 #include "base/turn.h"
 #include "ddl/index/index_sharding.h"
+#include "ddl/publication/strict.h"
 #include "ddl/type/type_ids.h"
+#include "metadata/cluster_time.h"
 #include "metadata/key_kinds.h"
 #include "metadata/large_catalog.h"
 #include "metadata/placement.h"
+#include "schema/logging.h"
 #include "sql/codec.h"
 #include "sql/collator.h"
-#include "sql/search.h"
 #include "sql/renumber.h"
+#include "sql/search.h"
 #include "sql/spatial/index.h"
 
 #include <stdlib.h>
@@ -77,7 +78,7 @@ struct status *not_in_backup(const struct planning *p, const char *noun, const c
     return status_detail(
         status_sql(NOT_FOUND, sqlstate, "%s \"%s\" is not in the backup", noun, name),
         "It holds %s, as of %s.", p->wish->manifest->scope->text,
-        archive_time(p->d->a, p->wish->moment));
+        meta_time_text(p->d->router->meta, p->d->a, p->wish->moment));
 }
 
 static struct status *visit(struct planning *p, struct object *o, id_visit fn)

@@ -10,13 +10,14 @@
 #include "ddl/copy/move_plan.h"
 #include "ddl/copy/wipes.h"
 
+#include "api/timestamps.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/metrics_transient.h"
 #include "metadata/buckets.h"
+#include "metadata/cluster_time.h"
 #include "metadata/replica_check.h"
 #include "metadata/rescue.h"
-#include "metadata/timestamps.h"
 
 enum { LOOK_MS = 250, ASK_EACH = 4, RETRY_MS = 30000, LATE_INTERVALS = 3, CHAIN_MAX = 400 };
 
@@ -40,8 +41,7 @@ static size_t ask_nodes(struct fiber *f, struct look *l)
 
 int64_t archive_lag_ms(struct router *r, const Sherd__V1__ArchiveDesc *x)
 {
-    int64_t ms = loop_wall_ms(r->loop) - tso_wall_ms(x->end != 0 ? x->end : x->id);
-    return ms > 0 ? ms : 0;
+    return (int64_t)meta_age_ms(r->meta, x->end != 0 ? x->end : x->id);
 }
 
 /* These series exist once a trial restore has succeeded. */
@@ -75,10 +75,10 @@ static void measure(struct router *r, struct slice name, const Sherd__V1__Archiv
     if (x != NULL) {
         ms[0] = archive_lag_ms(r, x);
         ms[1] = (int64_t)x->changes_ms;
-        ms[2] = x->last[0] != '\0' ? now - tso_wall_ms(x->last_to) : 0;
-        ms[3] = tso_wall_ms(x->end - x->begin);
-        ms[4] = now - (x->last_full_ms != 0 ? x->last_full_ms : tso_wall_ms(x->id));
-        ms[5] = now - (x->verified_ms != 0 ? x->verified_ms : tso_wall_ms(x->id));
+        ms[2] = x->last[0] != '\0' ? now - meta_time_ms(r->meta, x->last_to) : 0;
+        ms[3] = meta_time_ms(r->meta, x->end) - meta_time_ms(r->meta, x->begin);
+        ms[4] = now - (x->last_full_ms != 0 ? x->last_full_ms : meta_time_ms(r->meta, x->id));
+        ms[5] = now - (x->verified_ms != 0 ? x->verified_ms : meta_time_ms(r->meta, x->id));
     }
     static const char damaged[] = "sherd_archive_damaged";
     char *label = mem_printf("archive=\"%.*s\"", (int)name.len, (const char *)name.data);
@@ -130,8 +130,9 @@ static struct status *pass_other_site(struct ddl *d, const char *url)
     TRY(meta_timestamp(d->f, d->router->meta, &now));
     return now > l.v[l.n - 1].to
                ? NULL
-               : status_new(UNAVAILABLE, "the other site's last backup, of %s, is ahead of this site's clock",
-                            archive_time(d->a, l.v[l.n - 1].to));
+               : status_new(UNAVAILABLE,
+                            "the other site's last backup, of %s, is ahead of this site's clock",
+                            meta_time_text(d->router->meta, d->a, l.v[l.n - 1].to));
 }
 
 /* The job retries for minutes. But this site may have no access at all, so the archive fails at once. */
@@ -178,7 +179,7 @@ static const char *why_hold_ends(struct fiber *f, struct look *l, const Sherd__V
     if (x->last[0] == '\0' || x->full_job != 0 || (!x->is_paused && x->error[0] == '\0')) {
         return NULL;
     }
-    if (lag_ms > x->changes_ms + x->hold_ms) {
+    if (x->end < meta_aged(l->r->meta, x->changes_ms + x->hold_ms)) {
         return x->is_paused ? "it is paused" : x->error;
     }
     for (size_t i = 0; lag_ms > LATE_INTERVALS * x->changes_ms && i < ask_nodes(f, l); i++) {
@@ -252,13 +253,19 @@ bool archive_may_have_wrong_rows(struct router *r, const Sherd__V1__ArchiveDesc 
     return last_ms > x->last_full_ms && last_ms <= loop_wall_ms(r->loop);
 }
 
+/* The time has been set back since then. */
+static bool is_in_future(struct router *r, int64_t wall_ms)
+{
+    return (wall_ms - loop_wall_ms(r->loop)) * 1000 > CLOCK_AGREEMENT_US;
+}
+
 static bool is_full_due(struct router *r, const Sherd__V1__ArchiveDesc *x)
 {
     return x->full_job == 0 &&
            (x->full_error[0] == '\0' || since_ms(r, x->full_tried_ms) >= RETRY_MS) &&
            (x->last[0] == '\0' || x->chain_length >= CHAIN_MAX || is_rescued_since_full(r, x) ||
             archive_needs_full(x) || archive_may_have_wrong_rows(r, x) ||
-            loop_wall_ms(r->loop) >= next_full_ms(x));
+            loop_wall_ms(r->loop) >= next_full_ms(x) || is_in_future(r, x->last_full_ms));
 }
 
 static bool are_changes_due(struct router *r, const Sherd__V1__ArchiveDesc *x)

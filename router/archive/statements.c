@@ -12,6 +12,7 @@
 #include "session/identity.h"
 
 #include "base/catalog_memory.h"
+#include "metadata/cluster_time.h"
 
 #include <stdlib.h>
 #include <strings.h>
@@ -308,10 +309,11 @@ static struct status *find_moment(struct ddl *d, const struct statement *s, stru
     if (text == NULL) {
         *out = MOMENT_NEWEST;
     } else if (text[0] != '\0' && text[strspn(text, DIGITS)] == '\0') {
-        out->first = out->last = strtoull(text, NULL, 10);
+        uint64_t ts = strtoull(text, NULL, 10);
+        *out = (struct moment){.first = ts, .last = ts};
     } else {
         TRY(type_input(d->a, s->env.io, TYPE_TIMESTAMPTZ, -1, slice_str(text), &time));
-        *out = moment_of_wall(time.i / 1000 + EPOCH_2000_MS);
+        *out = MOMENT_AT(time.i / 1000 + EPOCH_2000_MS);
         struct datum utc;
         struct type_io in_utc = *s->env.io;
         in_utc.zone = NULL;
@@ -376,7 +378,7 @@ static struct status *find_chain(struct ddl *d, const struct statement *s, struc
         if (strcmp(x->url, url) == 0 && out->moment < x->end) {
             struct status *st = status_sql(
                 INVALID, "01000", "the newest backup, of %s, is missing, so older data is restored",
-                archive_time(d->a, x->end));
+                meta_time_text(d->router->meta, d->a, x->end));
             session_notice(s->env.session, status_hint(st, "Run VERIFY ARCHIVE."), "WARNING");
         }
     }
@@ -494,7 +496,8 @@ static struct status *see_end(struct fiber *f, struct session *s, struct active_
     }
     registry_unref(job);
     if (st == NULL) {
-        archive_notice(s, "%s as of %s (%" PRIu64 ")", what, archive_time(a, moment), moment);
+        archive_notice(s, "%s as of %s (%" PRIu64 ")", what,
+                       meta_time_text(session_router(s)->meta, a, moment), moment);
     } else if (goes_on && !has_failed) {
         archive_notice(s, "the job continues; SELECT sherd_cancel_job(%" PRIu64 ") cancels it", id);
         return job_left_running(id, st);

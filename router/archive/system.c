@@ -5,7 +5,8 @@
 #include "exec/read/system_rows.h"
 #include "session/identity.h"
 
-#include "metadata/timestamps.h"
+#include "api/timestamps.h"
+#include "metadata/cluster_time.h"
 #include "sql/datetime.h"
 
 static void put_time(struct row_maker *m, int64_t wall_ms)
@@ -51,8 +52,8 @@ FILL(sherd_archives)
         put_text(&m, a->name);
         put_text(&m, a->scope->text);
         put_text(&m, a->url);
-        put_time(&m, tso_wall_ms(a->begin));
-        put_time(&m, tso_wall_ms(a->end));
+        put_time(&m, meta_time_ms(x->env.router->meta, a->begin));
+        put_time(&m, meta_time_ms(x->env.router->meta, a->end));
         put_span(&m, (uint64_t)archive_lag_ms(x->env.router, a));
         put_text(&m, archive_state(x->env.router, a, &error));
         put_datum(&m, job != 0 ? datum_int((int64_t)job) : DATUM_NULL);
@@ -69,8 +70,8 @@ FILL(sherd_archives)
         put_time(&m, a->trial_passed_ms);
         put_unless_empty(&m, a->trial_error);
         put_span_unless_zero(&m, a->restore_ms);
-        put_time(&m, tso_wall_ms(a->gap_from));
-        put_time(&m, tso_wall_ms(a->gap_to));
+        put_time(&m, meta_time_ms(x->env.router->meta, a->gap_from));
+        put_time(&m, meta_time_ms(x->env.router->meta, a->gap_to));
         row_end(&m);
     }
     return NULL;
@@ -87,8 +88,8 @@ static struct status *put_backups(struct fiber *f, struct row_maker *m,
     for (const struct backup_name *b = l.v; b < l.v + l.n; b++) {
         put_text(m, archive->name);
         put_text(m, b->chain == b->job ? "full" : "changes");
-        put_time(m, tso_wall_ms(b->from));
-        put_time(m, tso_wall_ms(b->to));
+        put_time(m, meta_time_ms(m->x->env.router->meta, b->from));
+        put_time(m, meta_time_ms(m->x->env.router->meta, b->to));
         put_int(m, (int64_t)b->from);
         put_int(m, (int64_t)b->to);
         put_text(m, b->name);

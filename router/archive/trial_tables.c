@@ -11,6 +11,7 @@
 #include "ddl/rows.h"
 #include "derived.h"
 #include "merge.h"
+#include "metadata/cluster_time.h"
 #include "metadata/large_catalog.h"
 #include "metadata/special_tables.h"
 #include "restore.h"
@@ -133,11 +134,12 @@ static struct status *compare_table(struct fiber *f, struct trial *x, size_t tab
     TRY(meta_timestamp(f, x->run->router->meta, &now));
     TRY(sum_rows(f, x, t, t, now, &restored));
     if (restored.rows != original.rows || restored.sum != original.sum) {
-        return status_new(CORRUPT,
-                          "the %" PRIu64 " restored rows of table \"%s\" differ from the %" PRIu64
-                          " that it had at %s",
-                          restored.rows, name_of(x, t), original.rows,
-                          archive_time(x->restore.d->a, x->chain->moment));
+        return status_new(
+            CORRUPT,
+            "the %" PRIu64 " restored rows of table \"%s\" differ from the %" PRIu64
+            " that it had at %s",
+            restored.rows, name_of(x, t), original.rows,
+            meta_time_text(x->restore.d->router->meta, x->restore.d->a, x->chain->moment));
     }
     x->totals->tables++;
     x->totals->rows += restored.rows;

@@ -1,13 +1,14 @@
 /* Tables, jobs, archives and stored settings, as this node's cache of the metadata has them. */
 #include "console_internal.h"
 
+#include "api/timestamps.h"
 #include "archive/branch_space.h"
 #include "archive/jobs.h"
 #include "base/scoped.h"
 #include "catalog/objects.h"
 #include "catalog/table.h"
 #include "metadata/bases.h"
-#include "metadata/timestamps.h"
+#include "metadata/cluster_time.h"
 #include "session/identity.h"
 #include "session/peers.h"
 #include "stats/stats.h"
@@ -209,7 +210,7 @@ void console_put_branches(struct fiber *f, const struct console_viewer *v, struc
         jw_bool(w, "has_parent", e->parent != NULL);
         jw_uint(w, "depth", (uint64_t)e->depth);
         jw_uint(w, "layers", (uint64_t)e->layers);
-        jw_uint(w, "moment_ms", (uint64_t)tso_wall_ms(e->branch->moment));
+        jw_uint(w, "moment_ms", (uint64_t)meta_time_ms(v->router->meta, e->branch->moment));
         jw_uint(w, "expires_ms", e->db != NULL ? (uint64_t)e->db->expires_at_us / 1000 : 0);
         if (can_measure) {
             jw_uint(w, "own_bytes", space.own_bytes);
@@ -305,14 +306,14 @@ static void put_archive(struct router *r, const Sherd__V1__ArchiveDesc *x, struc
     jw_text(w, "url", x->url);
     jw_text(w, "state", archive_state(r, x, &error));
     jw_text(w, "error", error);
-    jw_uint(w, "window_start_ms", (uint64_t)tso_wall_ms(x->begin));
-    jw_uint(w, "window_end_ms", (uint64_t)tso_wall_ms(x->end));
+    jw_uint(w, "window_start_ms", (uint64_t)meta_time_ms(r->meta, x->begin));
+    jw_uint(w, "window_end_ms", (uint64_t)meta_time_ms(r->meta, x->end));
     jw_uint(w, "lag_ms", (uint64_t)archive_lag_ms(r, x));
     jw_uint(w, "full_ms", (uint64_t)x->last_full_ms);
     jw_uint(w, "verified_ms", (uint64_t)x->verified_ms);
     jw_uint(w, "keep_ms", x->keep_ms);
-    jw_uint(w, "gap_start_ms", (uint64_t)tso_wall_ms(x->gap_from));
-    jw_uint(w, "gap_end_ms", (uint64_t)tso_wall_ms(x->gap_to));
+    jw_uint(w, "gap_start_ms", (uint64_t)meta_time_ms(r->meta, x->gap_from));
+    jw_uint(w, "gap_end_ms", (uint64_t)meta_time_ms(r->meta, x->gap_to));
     jw_bool(w, "is_damaged", x->damage[0] != '\0');
     jw_uint(w, "trial_every_ms", x->trial_ms);
     jw_uint(w, "trial_passed_ms", (uint64_t)x->trial_passed_ms);

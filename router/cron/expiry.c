@@ -8,6 +8,7 @@
 #include "cron_internal.h"
 
 #include "base/log.h"
+#include "base/loop/cluster_clock.h"
 #include "catalog/acl.h"
 #include "catalog/names.h"
 #include "router_shared.h"
@@ -71,7 +72,7 @@ static struct status *run_expiry(struct fiber *f, struct active_job *job)
     SCOPED_ARENA(a);
     SCOPED_CATALOG(c, r);
     struct database_list all = databases_of(c, a);
-    int64_t due_us = loop_wall_us(r->loop) - (turn_ms(r, a) * 1000);
+    int64_t due_us = cluster_clock_witnessed_us(r->loop) - (turn_ms(r, a) * 1000);
     bool has_failed = false;
     for (int i = 0; i < all.n && !r->is_closing; i++) {
         const Sherd__V1__DatabaseDesc *db = all.v[i];

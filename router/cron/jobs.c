@@ -1,12 +1,13 @@
 /* The jobs of pg_cron: their records, their runs, and the rows of cron.job_run_details. */
 #include "cron_internal.h"
 
+#include "api/timestamps.h"
 #include "catalog/acl.h"
 #include "catalog/extensions/cron_members.h"
 #include "catalog/extensions/cron_pattern.h"
 #include "catalog/objects.h"
+#include "metadata/cluster_time.h"
 #include "metadata/site_status.h"
-#include "metadata/timestamps.h"
 #include "session/internal.h"
 #include "sql/datetime.h"
 
@@ -277,7 +278,8 @@ static struct status *end_runs_of_other_site(struct fiber *f, struct router *r,
         return NULL;
     }
     struct internal_value kept = {
-        TYPE_TIMESTAMPTZ, datum_int((tso_wall_ms(s.site->change->kept) * 1000) - EPOCH_2000_US)};
+        TYPE_TIMESTAMPTZ,
+        datum_int((meta_time_ms(r->meta, s.site->change->kept) * 1000) - EPOCH_2000_US)};
     return internal_run(
         f, own,
         INTERNAL_SQL("UPDATE cron.job_run_details SET status = 'failed', return_message = $1, "

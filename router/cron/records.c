@@ -3,13 +3,13 @@
 
 #include "base/check.h"
 #include "base/log.h"
+#include "base/loop/cluster_clock.h"
 #include "base/mem.h"
 #include "catalog/extensions/cron_members.h"
 #include "catalog/extensions/cron_pattern.h"
 #include "catalog/row_ttl.h"
 #include "catalog/site.h"
 #include "metadata/site.h"
-#include "metadata/timestamps.h"
 #include "router_shared.h"
 #include "session/settings/setting_rows.h"
 
@@ -269,16 +269,26 @@ static bool is_own(const record *claimed, const record *x)
            x->started_ms == claimed->started_ms;
 }
 
+/* Whether its due time was chosen before the cluster's time was set back. */
+static bool is_due_too_late(struct router *r, const record *x)
+{
+    int64_t latest_ms = next_due_ms(x, loop_wall_ms(r->loop) + (CLOCK_AGREEMENT_US / 1000));
+    return latest_ms != 0 && x->due_ms > latest_ms;
+}
+
 /* Wins a run, or the task of ending an orphaned one. job->result says whether the last run failed. */
 static struct status *claim(struct fiber *f, struct active_job *job)
 {
+    (void)f;
     struct router *r = job->router;
     record *x = job->record;
     job->result = x->error[0] != '\0';
     if (!job->is_adopted) {
-        uint64_t timestamp = 0;
-        TRY(meta_timestamp(f, r->meta, &timestamp));
-        int64_t now_ms = tso_wall_ms(timestamp), late_ms = now_ms - x->due_ms;
+        int64_t now_ms = loop_wall_ms(r->loop), late_ms = now_ms - x->due_ms;
+        if (is_due_too_late(r, x)) {
+            x->due_ms = next_due_ms(x, now_ms);
+            return NULL;
+        }
         if (late_ms < 0) {
             return status_new(CONFLICT, "the run is not due by the cluster's clock");
         }
@@ -439,12 +449,13 @@ static bool has_room(struct router *r, const struct job_info *job, bool is_switc
 
 static bool admits_job(struct router *r, const struct job_info *job)
 {
-    return has_room(r, job, true);
+    return (job->incarnation != 0 || cluster_clock_is_steady(r->loop)) && has_room(r, job, true);
 }
 
 static bool admits_ttl(struct router *r, const struct job_info *job)
 {
-    return has_room(r, job, false);
+    return (job->incarnation != 0 || cluster_clock_has_reached(r->loop, loop_wall_us(r->loop))) &&
+           has_room(r, job, false);
 }
 
 static void decode(struct router *r, struct arena *a, const void *stored, struct job_info *out)
@@ -454,7 +465,7 @@ static void decode(struct router *r, struct arena *a, const void *stored, struct
     bool is_running = x->incarnation != 0 && site_is_writable(r);
     out->incarnation = x->incarnation;
     out->node_id = x->node_id;
-    out->due_ms = x->due_ms;
+    out->due_ms = is_due_too_late(r, x) ? loop_wall_ms(r->loop) - 1000 : x->due_ms;
     out->state = is_running ? "running" : x->due_ms == 0 ? "paused" : "waiting";
     out->statement = x->pattern;
     out->error = x->error;

@@ -12,10 +12,12 @@
 #include "cron_internal.h"
 
 #include "analyze/analyze.h"
+#include "base/loop/cluster_clock.h"
 #include "catalog/objects.h"
 #include "catalog/partition.h"
 #include "session/identity.h"
 #include "session/internal.h"
+#include "sql/datetime.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -136,6 +138,17 @@ static struct status *count_expired(struct fiber *f, const struct pass *p, struc
     return count_rows(f, p, on_expired(p, "SELECT count(*)", keys, a), out);
 }
 
+/* The transaction's now() decides what has expired, and it may stem from a jump of the clocks. */
+static struct status *need_witnessed_time(struct fiber *f, const struct pass *p)
+{
+    int64_t now_us = 0;
+    TRY(count_rows(f, p, (struct internal_statement){.sql = "SELECT pg_catalog.now()"}, &now_us));
+    return cluster_clock_has_reached(p->sweep->run->router->loop, now_us + EPOCH_2000_US)
+               ? NULL
+               : status_new(UNAVAILABLE,
+                            "expiry waits until the nodes' clocks are known to be right");
+}
+
 /* The transaction holds the table's lock when it looks whether the TTL is still the same. */
 static struct status *delete_once(struct fiber *f, const struct pass *p, struct keys keys)
 {
@@ -145,7 +158,8 @@ static struct status *delete_once(struct fiber *f, const struct pass *p, struct 
         return NULL;
     }
     TRY(internal_script(f, p->session, "BEGIN"));
-    struct status *st = internal_run(f, p->session, on_expired(p, "DELETE", keys, a), a, &none);
+    struct status *st = need_witnessed_time(f, p);
+    st = st != NULL ? st : internal_run(f, p->session, on_expired(p, "DELETE", keys, a), a, &none);
     if (must_stop(p) || st != NULL) {
         status_free(internal_script(f, p->session, "ROLLBACK"));
         return p->sweep->is_over && status_consume(st) ? NULL : st;

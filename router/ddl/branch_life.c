@@ -7,28 +7,17 @@
 #include "ddl/subscription/statements.h"
 #include "schema/branches.h"
 
+#include "base/loop/cluster_clock.h"
 #include "metadata/bases.h"
-#include "metadata/timestamps.h"
 #include "sql/datetime.h"
 
 /* ---- expiry ---- */
 
-/* By the oracle's clock, on which all routers agree. */
-static struct status *cluster_time_us(struct ddl *d, int64_t *out)
-{
-    uint64_t ts = 0;
-    TRY(meta_timestamp(d->f, d->router->meta, &ts));
-    *out = tso_wall_ms(ts) * 1000;
-    return NULL;
-}
-
 static struct status *expiry_read(struct ddl *d, const char *text, int64_t *out_us)
 {
-    int64_t now = 0;
+    int64_t now = loop_wall_us(d->router->loop) - EPOCH_2000_US;
     int64_t at = 0; /* Both count from the year 2000. */
     struct interval span;
-    TRY(cluster_time_us(d, &now));
-    now -= EPOCH_2000_US;
     struct status *st = interval_parse(d->x->env.io, slice_str(text), -1, &span);
     if (st == NULL) {
         st = timestamp_add(now, &span, &at);
@@ -63,11 +52,10 @@ struct status *expiry_set(struct ddl *d, Sherd__V1__DatabaseDesc *db, const PgQu
 
 struct status *expiry_check_drop(struct ddl *d, const Sherd__V1__DatabaseDesc *db)
 {
-    int64_t now_us = 0;
+    int64_t now_us = cluster_clock_witnessed_us(d->router->loop);
     if (!ddl_hooks(d)->session.is_of_server(d->x->env.session)) {
         return NULL;
     }
-    TRY(cluster_time_us(d, &now_us));
     if (db->expires_at_us == 0 || db->expires_at_us > now_us) {
         return status_sql(NOT_FOUND, "55000", "database \"%s\" has not expired", db->name);
     }

@@ -1,6 +1,7 @@
 /* See vacuum.h. */
 #include "vacuum.h"
 
+#include "api/timestamps.h"
 #include "base/log.h"
 #include "base/order.h"
 #include "base/scoped.h"
@@ -9,7 +10,7 @@
 #include "copy/wipes.h"
 #include "dropped_values.h"
 #include "metadata/bases.h"
-#include "metadata/timestamps.h"
+#include "metadata/cluster_time.h"
 #include "router_internal.h"
 #include "schema/ranges.h"
 
@@ -188,13 +189,11 @@ static struct status *wipe_old_notifications(const struct range_caller *c, struc
 {
     SCOPED_BUF(key);
     struct key_span *ranges = ARENA_ARRAY(c->a, struct key_span, all.n);
-    uint64_t kept = tso_of_wall(NOTIFY_KEPT_MS);
-    uint64_t now = 0;
-    TRY(meta_timestamp(c->f, c->router->meta, &now));
+    uint64_t aged = meta_aged(c->router->meta, NOTIFY_KEPT_MS);
     for (int i = 0; i < all.n; i++) {
         notify_key(&key, all.v[i]->id, 0);
         ranges[i].start = arena_drain(c->a, &key);
-        notify_key(&key, all.v[i]->id, max_u64(now, kept) - kept);
+        notify_key(&key, all.v[i]->id, aged);
         ranges[i].end = arena_drain(c->a, &key);
     }
     return ranges_wipe(c, ranges, all.n);

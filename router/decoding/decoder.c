@@ -310,7 +310,7 @@ struct status *decoder_write(struct fiber *f, struct decoder *d, const struct st
 
 struct status *decoder_write_gap(struct fiber *f, struct decoder *d, uint64_t from, uint64_t to)
 {
-    struct stream_txn txn = stream_txn_at(from);
+    struct stream_txn txn = stream_txn_at(router_meta(session_router(d->session)), from);
     struct stream_event e = {.kind = STREAM_BEGIN, .lsn = from, .txn = &txn};
     txn.end_lsn = to;
     TRY(d->plugin->begin(f, d, &e));

@@ -9,12 +9,12 @@
 #include "diff.h"
 
 #include "api/archive.h"
+#include "api/timestamps.h"
 #include "base/check.h"
 #include "base/scoped.h"
 #include "catalog/acl.h"
 #include "catalog/derived/not_null.h"
 #include "catalog/names.h"
-#include "metadata/timestamps.h"
 #include "origin.h"
 #include "records.h"
 #include "session/internal.h"
@@ -286,8 +286,7 @@ static const char *expiry_text(struct arena *a, const Sherd__V1__DatabaseDesc *d
 {
     return db == NULL || db->expires_at_us == 0
                ? "EXPIRES DEFAULT"
-               : arena_printf(a, "EXPIRES '%s'",
-                              archive_time(a, tso_of_wall(db->expires_at_us / 1000)));
+               : arena_printf(a, "EXPIRES '%s'", time_text(a, db->expires_at_us / 1000));
 }
 
 /* What a plain GRANT gives stands for a membership that does not exist, which the role's own line tells. */

@@ -9,6 +9,7 @@
  */
 #include "diff.h"
 
+#include "api/timestamps.h"
 #include "base/check.h"
 #include "base/scoped.h"
 #include "base/stack.h"
@@ -19,9 +20,9 @@
 #include "ddl/copy/copy_job.h"
 #include "ddl/rows.h"
 #include "metadata/bases.h"
+#include "metadata/cluster_time.h"
 #include "metadata/holds.h"
 #include "metadata/special_tables.h"
-#include "metadata/timestamps.h"
 #include "origin.h"
 #include "schema/truncations.h"
 #include "session/direct_reads.h"
@@ -127,7 +128,8 @@ static void put_row(struct changes *c, const char *change, struct datum before, 
     b->cols[BEFORE][b->nrows] = before;
     if (c->origin.is_of_promotion) {
         b->cols[COMMITTED][b->nrows] =
-            c->last_ts != 0 ? datum_int((tso_wall_ms(c->last_ts) * 1000) - EPOCH_2000_US)
+            c->last_ts != 0 ? datum_int((meta_time_ms(c->x->env.router->meta, c->last_ts) * 1000) -
+                                        EPOCH_2000_US)
                             : DATUM_NULL;
     }
     b->cols[AFTER][b->nrows++] = after;

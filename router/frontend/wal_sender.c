@@ -13,14 +13,15 @@
  */
 #include "wal_sender.h"
 
+#include "api/timestamps.h"
 #include "base/log.h"
 #include "base/long_bytes.h"
+#include "base/loop/cluster_clock.h"
 #include "base/mem.h"
 #include "base/scoped.h"
 #include "decoding/command_parse.h"
 #include "decoding/commands.h"
 #include "frontend_limits.h"
-#include "metadata/timestamps.h"
 #include "session/hooks.h"
 #include "session/identity.h"
 #include "session/observe/watch.h"
@@ -67,7 +68,7 @@ static int64_t wall_us(const struct wal_sender *w)
 static void note_position(struct wal_sender *w, uint64_t lsn, uint64_t *io_lsn, uint64_t *io_lag_us)
 {
     if (lsn != *io_lsn) {
-        int64_t lag = loop_wall_us(w->conn->pg->loop) - (tso_wall_ms(lsn) * 1000);
+        int64_t lag = (cluster_clock_timestamp_ms(w->conn->pg->loop) - tso_wall_ms(lsn)) * 1000;
         *io_lsn = lsn;
         *io_lag_us = lsn == 0 ? 0 : lag > 0 ? (uint64_t)lag : 1;
     }

@@ -116,6 +116,7 @@ struct job_list registry_list(struct router *r, struct arena *a, bool with_restr
 struct watcher {
     struct router *router;
     uint64_t ask_ns; /* when the owners are asked about; 0 while other nodes own no job */
+    int64_t looked_ms;
     /* Of one look: */
     bool has_others, has_asked;
     Sherd__V1__MetaStatusReply *nodes; /* NULL if they were not asked about */
@@ -181,16 +182,17 @@ static void look(struct fiber *f, struct watcher *w)
     struct router *r = w->router;
     struct scan s = {.router = r, .a = a};
     int64_t now_ms = loop_wall_ms(r->loop);
+    bool is_set_back = now_ms < w->looked_ms;
     for (enum job_kind_id i = 0; i < JOB_KIND_COUNT; i++) {
         struct job_slot *slot = &r->registry->slots[i];
-        if (slot->quiet_until_ms <= now_ms) {
+        if (slot->quiet_until_ms <= now_ms || is_set_back) {
             slot->quiet_until_ms = INT64_MAX;
             if (slot->kind->claim != NULL) {
                 scan_kind(&s, i);
             }
         }
     }
-    *w = (struct watcher){.router = r, .ask_ns = w->ask_ns};
+    *w = (struct watcher){.router = r, .ask_ns = w->ask_ns, .looked_ms = now_ms};
     /* Each look begins at another record, so that a limit does not always keep out the same ones. */
     int first = s.found.n > 1 ? (int)loop_random_below(r->loop, (uint64_t)s.found.n) : 0;
     for (int i = 0; i < s.found.n; i++) {

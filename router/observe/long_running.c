@@ -2,10 +2,11 @@
 #include "router/long_running.h"
 
 #include "api/conditions.h"
+#include "api/timestamps.h"
 #include "archive/jobs.h"
 #include "base/log.h"
 #include "cron/cron.h"
-#include "metadata/timestamps.h"
+#include "metadata/cluster_time.h"
 #include "session/settings/setting_rows.h"
 
 #define WARNING_SETTING "sherd.long_running_warning"
@@ -65,7 +66,7 @@ static void add_snapshot(struct survey *x, enum gc_holder kind, const struct lon
 static int64_t safepoint_ms(const struct survey *x, uint64_t id)
 {
     uint64_t ts = meta_hold(x->router->meta, id);
-    return ts != NO_HOLD ? tso_wall_ms(ts) : 0;
+    return ts != NO_HOLD ? meta_time_ms(x->router->meta, ts) : 0;
 }
 
 static void add_safepoints(struct survey *x)
@@ -94,7 +95,8 @@ static void add_safepoints(struct survey *x)
         bool is_backup = job->move == NULL && !job->is_restore;
         /* An incremental backup begins with the safepoint of its archive, which is one interval old. */
         uint64_t expected_ms = is_backup && job->from != 0 && job->from < job->id
-                                   ? (uint64_t)(tso_wall_ms(job->id) - tso_wall_ms(job->from))
+                                   ? (uint64_t)(meta_time_ms(x->router->meta, job->id) -
+                                                meta_time_ms(x->router->meta, job->from))
                                    : 0;
         if (h.since_ms != 0) {
             add_holder(x, is_backup ? GC_HOLDER_BACKUP : GC_HOLDER_COPY, h, expected_ms);
@@ -111,7 +113,7 @@ static void warn(const struct survey *x, const struct holder *h, const char *wha
         return;
     }
     char *text = arena_printf(x->arena, "%s %s %s; %s", h->who, what,
-                              archive_time(x->arena, tso_of_wall(h->since_ms)), h->remedy);
+                              time_text(x->arena, h->since_ms), h->remedy);
     for (char *c = text; *c != '\0'; c++) { /* The names are users', and must make no lines. */
         *c = (char)((unsigned char)*c < ' ' ? '?' : *c);
     }

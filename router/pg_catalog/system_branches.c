@@ -4,7 +4,8 @@
 #include "archive/branch_space.h"
 #include "router_internal.h"
 
-#include "metadata/timestamps.h"
+#include "api/timestamps.h"
+#include "metadata/cluster_time.h"
 
 enum { SIZE_COLUMNS = 3 }; /* the last ones */
 
@@ -18,7 +19,7 @@ static void put_branch(struct row_maker *m, const struct branch_entry *e)
     put_unless_empty(m, e->parent != NULL ? e->parent->name : b->parent_name);
     put_unless_zero(m, e->parent != NULL ? e->parent->id : 0);
     put_int(m, e->depth);
-    put_wall_ms(m, tso_wall_ms(b->moment));
+    put_wall_ms(m, meta_time_ms(m->x->env.router->meta, b->moment));
     put_unless_zero(m, b->moment);
     put_wall_ms(m, e->db != NULL ? e->db->expires_at_us / 1000 : 0);
     put_bool(m, b->is_schema_only);

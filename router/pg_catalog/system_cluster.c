@@ -8,10 +8,11 @@
 #include "analyze/analyze.h"
 
 #include "api/pb.h"
+#include "api/timestamps.h"
 #include "base/check.h"
 #include "catalog/builtin_ids.h"
+#include "metadata/cluster_time.h"
 #include "metadata/rescue.h"
-#include "metadata/timestamps.h"
 #include "sql/datetime.h"
 
 #include <stdlib.h>
@@ -295,7 +296,7 @@ static bool put_rescued(void *ctx, struct slice key, struct slice value, uint64_
     if (s->last_commit == 0) {
         put_nulls(m, 2);
     } else {
-        put_moment(m, tso_wall_ms(s->last_commit));
+        put_moment(m, meta_time_ms(m->x->env.router->meta, s->last_commit));
         put_int(m, (int64_t)s->last_commit);
     }
     put_moment(m, (int64_t)s->rescued_at_ms);

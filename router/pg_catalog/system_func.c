@@ -25,21 +25,24 @@
 #include "large/functions.h"
 
 #include "analyze/analyze.h"
+#include "api/clock_log.h"
 
 #include "ddl/table/statistics.h"
 
 #include "api/disk_text.h"
+#include "api/timestamps.h"
 #include "base/check.h"
 #include "base/loop.h"
+#include "base/scoped.h"
 #include "catalog/site.h"
 #include "ddl/extension.h"
 #include "ddl/partition/partition.h"
-#include "metadata/timestamps.h"
+#include "metadata/site_status.h"
 #include "session/past.h"
+#include "session/services.h"
 #include "sql/array.h"
 #include "sql/datetime.h"
 #include "sql/extension.h"
-#include "session/services.h"
 
 static struct status *find_text(struct call *q, int arg, struct relation *out, bool *out_found)
 {
@@ -103,7 +106,9 @@ static struct status *fn_mark_time(struct call *q)
 {
     uint64_t moment = q->x->env.session != NULL ? past_mark_moment(q->x->env.session) : 0;
     if (moment != 0) {
-        *q->out = datum_int((tso_wall_ms(moment) * 1000) - EPOCH_2000_US);
+        SCOPED_ARENA(a);
+        struct slice log = site_clock_log(q->x->env.router->meta, a);
+        *q->out = datum_int((clock_log_time(log, moment) * 1000) - EPOCH_2000_US);
     }
     return NULL;
 }

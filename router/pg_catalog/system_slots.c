@@ -38,7 +38,7 @@ static const char *wal_status(const struct router *r, const Sherd__V1__SlotDesc 
     if (slot_is_lost(d)) {
         return "lost";
     }
-    bool is_at_risk = slot_is_at_risk(d, loop_wall_ms(r->loop), r->shared->is_space_low);
+    bool is_at_risk = slot_is_at_risk(r->meta, d, r->shared->is_space_low);
     return is_at_risk ? "unreserved" : "reserved";
 }
 
@@ -94,7 +94,6 @@ FILL(sherd_slots)
     struct records slots;
     rows_begin(&m, x, rows, "pg_catalog", "sherd_slots");
     TRY(read_slots(f, &m, &slots));
-    int64_t now_ms = loop_wall_ms(x->env.router->loop);
     for (int i = 0; i < slots.n; i++) {
         const Sherd__V1__SlotDesc *d = slots.v[i];
         put_text(&m, d->name);
@@ -104,7 +103,7 @@ FILL(sherd_slots)
         if (slot_is_lost(d)) {
             put_null(&m);
         } else {
-            put_float(&m, (double)slot_lag_ms(d, now_ms) / 1000);
+            put_float(&m, (double)slot_lag_ms(x->env.router->meta, d) / 1000);
         }
         put_lsn_if(&m, d->is_ready, d->confirmed);
         put_unless_zero(&m, d->holder_node);

@@ -18,6 +18,7 @@
 #include "session_internal.h"
 
 #include "analyze/rights.h"
+#include "api/timestamps.h"
 #include "base/buggify.h"
 #include "base/order.h"
 #include "base/scoped.h"
@@ -27,8 +28,8 @@
 #include "catalog/site.h"
 #include "direct_reads.h"
 #include "identity.h"
+#include "metadata/cluster_time.h"
 #include "metadata/table_ids.h"
-#include "metadata/timestamps.h"
 #include "moved_rows.h"
 #include "past_rights.h"
 #include "redefined.h"
@@ -92,7 +93,7 @@ struct status *past_check(const char *value)
 /* The cluster's time as far as this node knows it. */
 static uint64_t now_ts(const struct session *s)
 {
-    uint64_t wall = tso_of_wall(loop_wall_us(s->router->loop) / 1000);
+    uint64_t wall = tso_of_wall(cluster_clock_timestamp_ms(s->router->loop));
     return wall > s->router->newest_ts ? wall : s->router->newest_ts;
 }
 
@@ -117,7 +118,8 @@ static void tell_of_zone(const struct session *s, const char *value, uint64_t ms
     }
 }
 
-struct status *past_moment_of(const struct session *s, const char *value, uint64_t *out)
+struct status *past_moment_by(const struct session *s, struct slice clock_log, const char *value,
+                              uint64_t *out)
 {
     enum past_form form;
     uint64_t n;
@@ -125,8 +127,22 @@ struct status *past_moment_of(const struct session *s, const char *value, uint64
     if (form == PAST_AT) {
         tell_of_zone(s, value, n);
     }
-    *out = form == PAST_AGO ? ago(s, n) : form == PAST_AT ? tso_of_wall((int64_t)n) : n;
+    *out = form == PAST_AGO ? ago(s, n) : n;
+    if (form == PAST_AGO && *out < clock_log_last(clock_log).to) { /* It reaches across a step. */
+        int64_t then_ms = clock_log_time(clock_log, now_ts(s)) - (int64_t)n;
+        if (status_consume(clock_log_timestamp(clock_log, then_ms, out))) {
+            *out = clock_log_aged(clock_log, now_ts(s), n); /* An age is never ambiguous. */
+        }
+    } else if (form == PAST_AT) {
+        TRY(clock_log_timestamp(clock_log, (int64_t)n, out));
+    }
+    *out = max_u64(*out, 1);
     return NULL;
+}
+
+struct status *past_moment_of(const struct session *s, const char *value, uint64_t *out)
+{
+    return past_moment_by(s, meta_clock_log(s->router->meta), value, out);
 }
 
 static struct status *no_past_on_standby(void)

@@ -7,6 +7,9 @@
 /* The timestamp that the value stands for now, or 0 for the empty one. */
 struct status *past_moment_of(const struct session *s, const char *value,
                               uint64_t *out) STATUS_MUST_CHECK;
+/* The same by the clock log of another site. */
+struct status *past_moment_by(const struct session *s, struct slice clock_log, const char *value,
+                              uint64_t *out) STATUS_MUST_CHECK;
 /* Whether its open transaction reads the past by its own choice, and not a standby's mark. */
 bool past_is_read(const struct session *s);
 /* On a standby: the primary's timestamp at which its transaction reads. 0 if that is not known. */

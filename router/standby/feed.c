@@ -11,13 +11,13 @@
 #include "orders.h"
 #include "run.h"
 
+#include "api/timestamps.h"
 #include "base/buggify.h"
 #include "base/order.h"
 #include "catalog/placement/placement_rule.h"
 #include "catalog/site.h"
 #include "ddl/copy/copy_job.h"
 #include "metadata/site.h"
-#include "metadata/timestamps.h"
 #include "sql/collator.h"
 
 #include <inttypes.h>

@@ -16,13 +16,14 @@
 #include "orders.h"
 #include "rounds.h"
 
+#include "api/timestamps.h"
 #include "base/buggify.h"
 #include "base/check.h"
 #include "base/log.h"
 #include "base/order.h"
 #include "ddl/copy/copy_job.h"
+#include "metadata/cluster_time.h"
 #include "metadata/rescue.h"
-#include "metadata/timestamps.h"
 #include "sql/collator.h"
 
 enum {
@@ -152,6 +153,10 @@ struct status *rounds_call(struct fiber *f, struct rounds *x, struct site_link *
     struct status *st = link_call(f, l, q, a, out);
     if (st == NULL) {
         x->progress.contact_ms = loop_wall_ms(x->run->router->loop);
+    }
+    if (st == NULL && (*out)->polled != NULL && x->arena != NULL &&
+        !slice_eq(pb_slice((*out)->clock_log), pb_slice(x->progress.clock_log))) {
+        x->progress.clock_log = pb_bytes(arena_copy(x->arena, pb_slice((*out)->clock_log)));
     }
     return st;
 }
@@ -506,9 +511,9 @@ static struct status *publish_due(struct fiber *f, struct rounds *x)
 {
     struct router *r = x->run->router;
     int64_t delay_ms = (int64_t)x->run->site->delay_ms;
+    int64_t now_ms = cluster_clock_witnessed_us(r->loop) / 1000;
     bool waits = delay_ms != 0 && r->site.moment != 0;
-    return marks_publish(f, x->run,
-                         waits ? marks_drawn_by(r, loop_wall_ms(r->loop) - delay_ms) : UINT64_MAX);
+    return marks_publish(f, x->run, waits ? marks_drawn_by(r, now_ms - delay_ms) : UINT64_MAX);
 }
 
 static Sherd__V1__FollowState state_after(const struct rounds *x, const struct status *st)

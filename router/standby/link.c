@@ -6,6 +6,7 @@
 
 #include "api/status_pb.h"
 #include "base/scoped.h"
+#include "metadata/cluster_time.h"
 #include "upstream/upstream.h"
 
 enum { PATIENCE_MS = 30000 };
@@ -96,6 +97,9 @@ struct slice link_answer(struct fiber *f, struct router *r, struct arena *a, str
         status_to_error(st, &error);
         sherd__v1__site_reply__init(&reply);
         reply.error = &error;
+    }
+    if (reply.polled != NULL) {
+        reply.clock_log = pb_bytes(meta_clock_log(r->meta));
     }
     struct slice packed = pb_pack_in(&reply, a);
     status_free(st);

@@ -10,13 +10,13 @@
 #include "publish.h"
 
 #include "api/archive_messages.h"
+#include "api/timestamps.h"
 #include "base/buggify.h"
 #include "base/order.h"
 #include "base/turn.h"
 #include "ddl/copy/copy_job.h"
 #include "metadata/large_catalog.h"
 #include "metadata/placement_survey.h"
-#include "metadata/timestamps.h"
 #include "stats/known.h"
 
 enum {

@@ -26,13 +26,13 @@
 
 #include "api/archive.h"
 #include "api/status_pb.h"
+#include "api/timestamps.h"
 #include "base/audit.h"
 #include "base/buggify.h"
 #include "base/check.h"
 #include "base/log.h"
 #include "metadata/bases.h"
 #include "metadata/site_status.h"
-#include "metadata/timestamps.h"
 #include "router_shared.h"
 #include "schema/catalog_lease.h"
 
@@ -67,7 +67,7 @@ static void audit_role(const struct step *s)
                                        : "demoted");
     audit_number(a, "promotions", s->site->promotions);
     if (s->change->must_tell) {
-        audit_name(a, "kept", archive_time(s->d->a, s->change->kept));
+        audit_name(a, "kept", site_time_text(s->d->router->meta, s->d->a, s->change->kept));
         audit_name(a, "loss", s->change->is_lossy ? "possible" : "none");
     }
     audit_end(a, false);
@@ -154,7 +154,7 @@ static struct status *need_mark_near(const struct step *s, uint64_t at)
     return status_hint(status_sql(INVALID, NO_MARK_SQLSTATE,
                                   "the standby was behind at that time, and could keep only the "
                                   "commits up to %s",
-                                  archive_time(s->d->a, kept)),
+                                  site_time_text(s->d->router->meta, s->d->a, kept)),
                        "Add --accept-loss to go back that far.");
 }
 
@@ -360,7 +360,7 @@ static struct status *demote(const struct step *s)
     TRY(catalog_lease_spread(s->d->f, s->d->router));
     TRY(meta_timestamp(s->d->f, s->d->router->meta, &s->change->demoted));
     LOGI("standby", "this site is demoted, with its commits up to %s",
-         archive_time(s->d->a, s->change->demoted));
+         site_time_text(s->d->router->meta, s->d->a, s->change->demoted));
     return store(s, ROLE(DEMOTED), STAGE(NONE));
 }
 

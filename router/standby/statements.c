@@ -11,14 +11,15 @@
 
 #include "api/archive.h"
 #include "api/status_pb.h"
+#include "api/timestamps.h"
 #include "archive/archive.h"
 #include "archive/command.h"
 #include "archive/jobs.h"
 #include "base/order.h"
 #include "ddl/copy/copy_job.h"
 #include "ddl/subscription/record.h"
+#include "metadata/cluster_time.h"
 #include "metadata/site_status.h"
-#include "metadata/timestamps.h"
 #include "schema/catalog_lease.h"
 #include "session/identity.h"
 #include "session/past.h"
@@ -200,23 +201,8 @@ static struct status *given_up(const struct statement *x, struct arena *a,
                                "command when the sites reach each other. "
                              : "",
         change->at != UINT64_MAX ? arena_printf(a, " --at %" PRIu64, change->at) : "",
-        archive_time(a, marks_kept_at(session_router(x->session), a, change->at)));
-}
-
-/* Timestamps never fall, and each site's have passed the other's. */
-static void warn_of_clock(struct statement *x, struct arena *a, uint64_t promoted)
-{
-    enum { AHEAD_MAX_MS = 30000 };
-    if (tso_wall_ms(promoted) <= loop_wall_ms(session_router(x->session)->loop) + AHEAD_MAX_MS) {
-        return;
-    }
-    struct status *st = status_sql(
-        INVALID, "01000", "the timestamps of this site stand still until its clock reaches %s",
-        archive_time(a, promoted));
-    session_notice(x->session,
-                   status_hint(st, "Check the clocks of both sites. Until then, historical reads "
-                                   "and restores cannot choose a moment by its time."),
-                   "WARNING");
+        site_time_text(session_router(x->session)->meta, a,
+                       marks_kept_at(session_router(x->session), a, change->at)));
 }
 
 static struct status *finish_promotion(struct fiber *f, struct statement *x)
@@ -241,11 +227,11 @@ static struct status *finish_promotion(struct fiber *f, struct statement *x)
         return NULL;
     }
     NOTICE(x, "this site is the primary, and has %s commits up to %s (%" PRIu64 ")",
-           change->is_lossy ? "the" : "all", archive_time(a, change->kept), change->kept);
+           change->is_lossy ? "the" : "all",
+           site_time_text(session_router(x->session)->meta, a, change->kept), change->kept);
     if (is_over) {
         return NULL;
     }
-    warn_of_clock(x, a, change->promoted);
     struct records archives = archives_list(r, a);
     for (int i = 0; i < archives.n; i++) {
         const Sherd__V1__ArchiveDesc *archive = archives.v[i];
@@ -271,8 +257,7 @@ static struct status *finish_promotion(struct fiber *f, struct statement *x)
         struct status *st =
             status_sql(INVALID, "01000", "the old primary has not heard of the promotion");
         if (contact_ms != 0) {
-            st = status_detail(st, "Its last answer came at %s.",
-                               archive_time(a, tso_of_wall(contact_ms)));
+            st = status_detail(st, "Its last answer came at %s.", time_text(a, contact_ms));
         }
         session_notice(
             x->session,
@@ -357,10 +342,10 @@ static struct status *begin_promotion(struct ddl *d, struct statement *x, Sherd_
         (x->at == UINT64_MAX || (site->change->at != UINT64_MAX && site->change->at != 0))) {
         /* An age such as '-5m' is a later time when it is repeated. */
         uint64_t kept = x->was_primary ? site->change->kept : site->change->at;
-        return x->at < kept
-                   ? status_detail(REFUSE("this site has been promoted at a later time"),
-                                   "It keeps the commits up to %s.", archive_time(d->a, kept))
-                   : NULL;
+        return x->at < kept ? status_detail(REFUSE("this site has been promoted at a later time"),
+                                            "It keeps the commits up to %s.",
+                                            site_time_text(d->router->meta, d->a, kept))
+                            : NULL;
     }
     if (site->role != ROLE(STANDBY) || !site_status_read(d->router->meta, d->a, 0, &s)) {
         return wrong_role(d, "Run the command on the standby.");
@@ -372,7 +357,7 @@ static struct status *begin_promotion(struct ddl *d, struct statement *x, Sherd_
     if (x->at < s.visible) {
         return status_detail(REFUSE("the standby has passed that time"),
                              "Its readers see %s, which is the earliest that it can keep.",
-                             archive_time(d->a, s.visible));
+                             site_time_text(d->router->meta, d->a, s.visible));
     }
     if (x->at != UINT64_MAX) { /* No later mark may be published meanwhile. */
         uint64_t revision = 0;
@@ -382,8 +367,9 @@ static struct status *begin_promotion(struct ddl *d, struct statement *x, Sherd_
     Sherd__V1__SiteChange *change = site->change;
     TRY(meta_timestamp(d->f, d->router->meta, &change->attempt));
     if (x->at != UINT64_MAX && x->at > change->attempt) { /* It would keep the mistake too. */
-        return status_hint(REFUSE("the time %s is in the future", archive_time(d->a, x->at)),
-                           "Give the time with its offset from UTC, such as +02.");
+        return status_hint(
+            REFUSE("the time %s is in the future", site_time_text(d->router->meta, d->a, x->at)),
+            "Give the time with its offset from UTC, such as +02.");
     }
     if (!x->has_announced) {
         TRY(announce_duties(d, x, site));
@@ -610,7 +596,7 @@ static struct status *rejoin(struct ddl *d, struct statement *x, Sherd__V1__Site
         }
         if (!x->discards) {
             return status_hint(REFUSE("the commits of this site after %s would be discarded",
-                                      archive_time(d->a, change->kept)),
+                                      site_time_text(d->router->meta, d->a, change->kept)),
                                "Save the output of \"sherd standby lost\", and add --discard.");
         }
     }
@@ -685,14 +671,18 @@ static const struct action actions[] = {
     {"resume", "", false, resume, finish_resume},
 };
 
-/* For an age. If this site's clock is behind, its timestamps have already followed the primary's. */
-static uint64_t by_clock_of_primary(struct router *r, uint64_t ts)
+/* A time is read by the primary's clock. An age counts by this site's, from the newest mark. */
+static struct status *read_moment(struct statement *x, struct arena *a, const char *text)
 {
-    SCOPED_ARENA(a);
+    struct meta_client *meta = session_router(x->session)->meta;
     struct site_status s;
-    int64_t ahead_ms =
-        site_status_read(r->meta, a, 0, &s) ? s.stored_ms - tso_wall_ms(s.stored) : 0;
-    return ahead_ms > 0 && ahead_ms < tso_wall_ms(ts) ? ts - tso_of_wall(ahead_ms) : ts;
+    if (text[0] != '-' || !site_status_read(meta, a, 0, &s) || s.stored == 0) {
+        return past_moment_by(x->session, site_clock_log(meta, a), text, &x->at);
+    }
+    TRY(past_moment_of(x->session, text, &x->at));
+    int64_t ms = tso_wall_ms(s.stored) + (meta_time_ms(meta, x->at) - s.stored_ms);
+    x->at = max_u64(tso_of_wall(ms), 1);
+    return NULL;
 }
 
 static struct status *read_option(struct statement *x, struct arena *a,
@@ -703,8 +693,7 @@ static struct status *read_option(struct statement *x, struct arena *a,
         return status_new(INVALID, "unrecognized parameter \"%s\"", o->name);
     }
     if (strcmp(o->name, "at") == 0) {
-        TRY(past_moment_of(x->session, o->value, &x->at));
-        x->at = o->value[0] == '-' ? by_clock_of_primary(session_router(x->session), x->at) : x->at;
+        TRY(read_moment(x, a, o->value));
         return x->at != 0 ? NULL : status_new(INVALID, "parameter \"at\" needs a time");
     }
     if (strcmp(o->name, "after_restart") == 0) {

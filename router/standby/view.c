@@ -1,9 +1,10 @@
 /* The view sherd_standby. */
 #include "statements.h"
 
+#include "api/clock_log.h"
+#include "api/timestamps.h"
 #include "duties.h"
 #include "metadata/site_status.h"
-#include "metadata/timestamps.h"
 #include "session/identity.h"
 #include "session/services.h"
 #include "sql/datetime.h"
@@ -17,7 +18,7 @@ static void put_span(struct row_maker *m, int64_t ms)
 
 static void put_moment(struct row_maker *m, uint64_t ts)
 {
-    put_wall_ms(m, tso_wall_ms(ts));
+    put_wall_ms(m, clock_log_time(site_clock_log(m->x->env.router->meta, m->a), ts));
     put_unless_zero(m, ts);
 }
 

@@ -18,6 +18,7 @@
 #include "base/turn.h"
 #include "handover.h"
 #include "jobs/retry.h"
+#include "metadata/cluster_time.h"
 #include "schema/log_notes.h"
 #include "slots_impl.h"
 #include "sql/datetime.h"
@@ -282,13 +283,13 @@ static uint32_t xid_of(uint64_t commit)
     return 3 + (uint32_t)((commit * UINT64_C(0x9E3779B97F4A7C15) >> 32) % (INT32_MAX - 3));
 }
 
-struct stream_txn stream_txn_at(uint64_t lsn)
+struct stream_txn stream_txn_at(struct meta_client *meta, uint64_t lsn)
 {
     return (struct stream_txn){.begin_lsn = lsn,
                                .commit_lsn = lsn,
                                .end_lsn = lsn,
                                .xid = xid_of(lsn),
-                               .commit_us = (tso_wall_ms(lsn) * 1000) - EPOCH_2000_US};
+                               .commit_us = (meta_time_ms(meta, lsn) * 1000) - EPOCH_2000_US};
 }
 
 static struct status *enter_txn(struct stream *s)
@@ -296,7 +297,7 @@ static struct status *enter_txn(struct stream *s)
     const struct journal_item *item = s->item;
     TRY(slot_check(s->slot));
     stream_descriptors_enter(s->descriptors, item->commit);
-    s->txn = stream_txn_at(item->commit);
+    s->txn = stream_txn_at(s->router->meta, item->commit);
     s->txn.begin_lsn -= (2 * item->count) + 1;
     s->txn.end_lsn += !bug_on(BUG_STREAM_END_AT_COMMIT);
     s->txn.is_applied = item->origin != 0;

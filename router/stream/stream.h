@@ -80,8 +80,9 @@ struct stream_options {
     uint64_t first_tick;
 };
 
+struct meta_client;
 /* A transaction without changes and without a catalog, all of whose LSNs are this one. */
-struct stream_txn stream_txn_at(uint64_t lsn);
+struct stream_txn stream_txn_at(struct meta_client *meta, uint64_t lsn);
 
 /* Reads the value of the option `slice`, 'i/n' with i from 1 to n, into the options. */
 struct status *stream_parse_slice(const char *text,

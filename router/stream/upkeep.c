@@ -15,6 +15,7 @@
 #include "catalog/extensions/cron_members.h"
 #include "catalog/objects.h"
 #include "ddl/copy/holds.h"
+#include "metadata/cluster_time.h"
 #include "metadata/journals.h"
 #include "schema/logging.h"
 #include "session/settings/setting_rows.h"
@@ -102,7 +103,7 @@ static void measure(struct router *r, struct slice name, const slot_desc *d)
             metric_withdraw(gauges[i][0], label);
             continue;
         }
-        uint64_t lag_ms = slot_is_lost(d) ? 0 : slot_lag_ms(d, loop_wall_ms(r->loop));
+        uint64_t lag_ms = slot_is_lost(d) ? 0 : slot_lag_ms(r->meta, d);
         const int64_t values[] = {(int64_t)lag_ms / 1000, d->holder_token != 0, slot_is_lost(d)};
         metric_publish(gauges[i][0], label, gauges[i][1], values[i]);
     }
@@ -238,7 +239,7 @@ static struct status *lose(struct pass *p, slot_desc *d, char *reason)
 
 static uint64_t pending_age_ms(const struct pass *p, const slot_desc *d)
 {
-    return slot_has_pending(d) && !slot_is_lost(d) ? slot_lag_ms(d, tso_wall_ms(p->ts)) : 0;
+    return slot_has_pending(d) && !slot_is_lost(d) ? slot_lag_ms(p->router->meta, d) : 0;
 }
 
 static struct status *limit_age(struct pass *p, slot_desc *d)
@@ -247,6 +248,7 @@ static struct status *limit_age(struct pass *p, slot_desc *d)
     uint64_t limit_ms = (uint64_t)limit_of(r, "sherd.max_slot_lag") * 1000;
     int64_t up_ms = (loop_wall_us(r->loop) - r->started_us) / 1000;
     if (limit_ms == 0 || pending_age_ms(p, d) <= limit_ms ||
+        slot_position(d) >= meta_aged(r->meta, limit_ms) ||
         up_ms < (int64_t)(limit_ms < START_GRACE_MS ? limit_ms : START_GRACE_MS)) {
         return NULL;
     }

@@ -15,12 +15,12 @@
  */
 #include "txn_internal.h"
 
+#include "api/timestamps.h"
 #include "base/buggify.h"
 #include "base/check.h"
 #include "base/mem.h"
 #include "base/order.h"
 #include "leased.h"
-#include "metadata/timestamps.h"
 #include "runs.h"
 
 #define ANSWER(x) SHERD__V1__ANSWER__ANSWER_##x

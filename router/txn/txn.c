@@ -21,6 +21,7 @@
 #include "txn_internal.h"
 #include "txn_tally.h"
 
+#include "api/timestamps.h"
 #include "base/buggify.h"
 #include "base/check.h"
 #include "base/failpoint.h"
@@ -31,8 +32,8 @@
 #include "crossings.h"
 #include "leased.h"
 #include "loan.h"
+#include "metadata/cluster_time.h"
 #include "metadata/journals.h"
-#include "metadata/timestamps.h"
 #include "reserve.h"
 #include "router_shared.h"
 #include "runs.h"
@@ -314,7 +315,7 @@ struct status *txn_check_past(struct fiber *f, struct txn *t)
     if (t->options.as_of > r->newest_ts) {
         return status_hint(status_sql(INVALID, "22023", "cannot read at a time in the future"),
                            "The cluster's clock is at %llu ms since 1970.",
-                           (unsigned long long)tso_wall_ms(r->newest_ts));
+                           (unsigned long long)meta_time_ms(r->meta, r->newest_ts));
     }
     t->is_past_checked = true;
     return NULL;

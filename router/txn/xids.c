@@ -1,11 +1,11 @@
 /* See xids.h. */
 #include "xids.h"
 
+#include "api/timestamps.h"
 #include "base/mem.h"
 #include "base/order.h"
 #include "base/scoped.h"
 #include "metadata/journals.h"
-#include "metadata/timestamps.h"
 #include "router_shared.h"
 #include "txn_internal.h"
 

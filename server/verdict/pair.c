@@ -13,7 +13,7 @@
 
 enum { BEHIND_MS = 60000, SILENT_MS = 10000 };
 
-static char *summary_of(struct arena *a, const struct site_status *s)
+static char *summary_of(struct meta_client *meta, struct arena *a, const struct site_status *s)
 {
     const char *role = s->site->role == ROLE(PRIMARY)   ? "the primary"
                        : s->site->role == ROLE(STANDBY) ? "the standby"
@@ -25,7 +25,7 @@ static char *summary_of(struct arena *a, const struct site_status *s)
         text = arena_printf(a, "%s The standby's lag is %.1f s.", text, (double)s->lag_ms / 1000);
     }
     if (s->visible != 0) {
-        text = arena_printf(a, "%s Queries see %s.", text, archive_time(a, s->visible));
+        text = arena_printf(a, "%s Queries see %s.", text, site_time_text(meta, a, s->visible));
     }
     return text;
 }
@@ -56,7 +56,8 @@ static void judge_lag(struct diagnosis *l, const struct site_status *s)
     }
 }
 
-static void judge(struct diagnosis *l, const struct site_status *s, size_t archive_count)
+static void judge(struct meta_client *meta, struct diagnosis *l, const struct site_status *s,
+                  size_t archive_count)
 {
     const Sherd__V1__SiteChange *change = s->site->change;
     const char *colon = s->error[0] != '\0' ? ": " : "";
@@ -81,7 +82,7 @@ static void judge(struct diagnosis *l, const struct site_status *s, size_t archi
         diagnosis_add(
             l, CONDITION_SITE_REPLACED,
             "the other site was promoted with the commits up to %s, and has no standby%s%s",
-            archive_time(l->arena, change->kept), colon, s->error);
+            site_time_text(meta, l->arena, change->kept), colon, s->error);
     } else {
         diagnosis_add(l, CONDITION_ROLES_CHANGING,
                       "this site is %s, so perhaps neither site accepts writes%s%s", s->role, colon,
@@ -109,8 +110,8 @@ void pair_judge(struct node *n, Sherd__V1__MetaStatusReply *r, struct diagnosis 
     r->pair->state = arena_strdup(l->arena, s.state);
     r->pair->is_writable = s.site->role == ROLE(PRIMARY);
     r->pair->lag_ms = s.lag_ms;
-    r->pair->summary = summary_of(l->arena, &s);
-    judge(l, &s, r->n_archives);
+    r->pair->summary = summary_of(n->meta, l->arena, &s);
+    judge(n->meta, l, &s, r->n_archives);
 }
 
 static bool has_backup_key(const struct shared_keys *k, uint64_t id)

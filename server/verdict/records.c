@@ -6,6 +6,7 @@
 #include "api/pb.h"
 #include "base/scoped.h"
 #include "metadata/catalog.h"
+#include "metadata/cluster_time.h"
 #include "metadata/site_status.h"
 #include "metadata/slots.h"
 #include "router/migration.h"
@@ -67,7 +68,7 @@ static void judge_trial(const struct survey *s, const Sherd__V1__ArchiveDesc *x)
                s->now_ms - since_ms > (int64_t)(2 * x->trial_ms) + LATE_TRIAL_MS) {
         diagnosis_add(s->findings, CONDITION_TRIAL_RESTORE_OVERDUE,
                       "archive \"%s\" has had no successful trial restore since %s", x->name,
-                      archive_time(s->findings->arena, tso_of_wall(since_ms)))
+                      time_text(s->findings->arena, since_ms))
             ->subject = x->name;
     }
 }
@@ -80,7 +81,7 @@ static void judge_archive(const struct survey *s, void *record)
     }
     list_archive(s->status, x, s->findings->arena);
     judge_trial(s, x);
-    const char *error = archive_failure(x, tso_wall_ms(x->id), s->now_ms);
+    const char *error = archive_failure(x, meta_time_ms(s->node->meta, x->id), s->now_ms);
     if (error[0] != '\0' && !x->is_paused) {
         diagnosis_add(s->findings, CONDITION_ARCHIVE_FAILING, "archive \"%s\" is failing: %s",
                       x->name, error)
@@ -89,10 +90,11 @@ static void judge_archive(const struct survey *s, void *record)
     if (x->gap_to != 0) {
         struct arena *a = s->findings->arena;
         diagnosis_add(s->findings, CONDITION_ARCHIVE_GAP, "archive \"%s\" has a gap from %s to %s",
-                      x->name, archive_time(a, x->gap_from), archive_time(a, x->gap_to))
+                      x->name, meta_time_text(s->node->meta, a, x->gap_from),
+                      meta_time_text(s->node->meta, a, x->gap_to))
             ->subject = x->name;
     }
-    int64_t lag_ms = s->now_ms - tso_wall_ms(x->end != 0 ? x->end : x->id);
+    int64_t lag_ms = (int64_t)meta_age_ms(s->node->meta, x->end != 0 ? x->end : x->id);
     if (x->changes_ms > 0 && lag_ms > (int64_t)(LATE_INTERVALS * x->changes_ms) + LATE_BACKUP_MS) {
         diagnosis_add(s->findings, CONDITION_BACKUP_BEHIND,
                       "archive \"%s\"%s cannot restore the last %" PRId64 " minutes", x->name,
@@ -166,11 +168,11 @@ static void judge_way_back(const struct survey *s, void *record)
     }
     struct arena *a = s->findings->arena;
     int64_t unread_ms = x->inactive_since_ms != 0 ? s->now_ms - x->inactive_since_ms : 0;
-    uint64_t lag_ms = slot_has_pending(x) ? slot_lag_ms(x, s->now_ms) : 0;
+    uint64_t lag_ms = slot_has_pending(x) ? slot_lag_ms(s->node->meta, x) : 0;
     const char *why = NULL;
     if (slot_is_lost(x)) {
         why = "its slot is lost";
-    } else if (slot_is_at_risk(x, s->now_ms, s->node->hears_of_low_nodes)) {
+    } else if (slot_is_at_risk(s->node->meta, x, s->node->hears_of_low_nodes)) {
         why =
             "the old server is behind, and its slot may be given up because a node is low on space";
     } else if (slot_receipt_get(s->node->meta, a, x->name).lost_at != 0) {

@@ -6,6 +6,7 @@
 
 #include "base/audit.h"
 #include "base/config/outside.h"
+#include "base/loop/host_clock.h"
 #include "base/mem.h"
 #include "base/tls.h"
 #include "node_encryption.h"
@@ -194,6 +195,7 @@ void self_check_judge(struct self_check *c, const struct node *n, struct diagnos
     judge_events(c, id, l);
     judge_disk(c, id, l);
     judge_installation(id, l);
+    clock_judge_own(n, l);
     judge_logins(n, l);
     if (!n->config->quorum_reads && growth(c, CLOCK_LAGS, CLOCK_MINUTES) > 0) {
         diagnosis_add(l, CONDITION_CLOCK_LAGS,
@@ -214,7 +216,7 @@ void self_check_judge(struct self_check *c, const struct node *n, struct diagnos
                       id, worse_plans);
     }
     if (n->config->tls != NULL &&
-        tls_expires_s(n->config->tls) < (int64_t)loop_wall_ms(n->loop) / 1000) {
+        tls_expires_s(n->config->tls) < loop_host_wall_us(n->loop) / 1000000) {
         diagnosis_add(l, CONDITION_CERTIFICATE_ENDS_SOON,
                       "the certificate of node %" PRIu64 " or of its CA has expired", id)
             ->severity = SHERD__V1__SEVERITY__SEVERITY_WARNING;

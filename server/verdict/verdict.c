@@ -1,11 +1,13 @@
 /* See verdict.h. */
 #include "verdict_internal.h"
 
+#include "api/pb.h"
 #include "assess.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/metrics_transient.h"
 #include "base/scoped.h"
+#include "metadata/cluster_time.h"
 #include "router/geos_change.h"
 
 #include <inttypes.h>
@@ -127,6 +129,8 @@ void verdict_add(struct node *n, struct arena *a, Sherd__V1__MetaStatusReply *r)
     records_judge(n, r, &l);
     rejoins_judge(n, r, &l);
     pair_judge(n, r, &l);
+    clock_judge_cluster(n, &l);
+    r->clock_log = pb_bytes(arena_copy(a, meta_clock_log(n->meta)));
     diagnosis_of_status(&l, r);
     r->verdict = diagnosis_verdict(&l);
     if (n->verdict != NULL && r->leader_node == n->identity.node_id) {

@@ -12,6 +12,11 @@
 /* Replaces the text with a list of the names that match no table, and logs it if it has changed. */
 void audited_tables_check(const struct node *n, struct buf *io_missing);
 
+/* ---- clocks.c ---- */
+
+void clock_judge_own(const struct node *n, struct diagnosis *l);
+void clock_judge_cluster(const struct node *n, struct diagnosis *l);
+
 /* ---- damaged_files.c ---- */
 
 void damaged_files_judge(const struct node *n, struct diagnosis *l);

@@ -3,6 +3,7 @@
  * changes: CreateReplica, ChangeReplica, Split, Fence, Gc, Vacuum, Wipe, SetBases, SplitPoint. All of
  * them may come twice.
  */
+#include "api/timestamps.h"
 #include "base/buggify.h"
 #include "base/log.h"
 #include "base/scoped.h"
@@ -10,8 +11,8 @@
 #include "drain.h"
 #include "loops_impl.h"
 #include "merge.h"
+#include "metadata/cluster_time.h"
 #include "metadata/site.h"
-#include "metadata/timestamps.h"
 #include "observe.h"
 #include "participant/fences.h"
 #include "participant/kept.h"
@@ -418,9 +419,8 @@ static struct status *raise_watermark(struct fiber *f, const struct shard_server
     entry_begin(&entry);
     entry_put(&entry, buf_slice(&key), slice_make(value, sizeof(value)));
     int64_t ttl_s = s->o.outcome_ttl_s != 0 ? s->o.outcome_ttl_s : OUTCOME_TTL_S;
-    int64_t old_ms = loop_wall_ms(s->loop) - ttl_s * 1000;
-    if (version_has(p->env->version, FEATURE_WHOLE_FILES) && old_ms > 0) {
-        uint64_t old = tso_of_wall(old_ms);
+    uint64_t old = meta_aged(s->o.meta, (uint64_t)ttl_s * 1000);
+    if (version_has(p->env->version, FEATURE_WHOLE_FILES) && old > 0) {
         state_retire_outcomes(p->state, old < watermark ? old : watermark, &entry);
     }
     return part_propose(f, p, buf_slice(&entry));

@@ -21,11 +21,11 @@
  */
 #include "follower.h"
 
+#include "api/timestamps.h"
 #include "base/buggify.h"
 #include "base/disk/space.h"
 #include "bounds.h"
 #include "leases.h"
-#include "metadata/timestamps.h"
 
 /* ---- the leader ---- */
 

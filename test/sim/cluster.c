@@ -7,6 +7,7 @@
 #include "base/store/range.h"
 #include "group_impl.h"
 #include "links/links.h"
+#include "metadata/cluster_time.h"
 #include "metadata/key_kinds.h"
 #include "metadata/reports.h"
 #include "router/history.h"
@@ -209,6 +210,7 @@ static void miss_the_gone(struct cluster_node *n)
 static void heartbeats(struct fiber *f, struct cluster_node *n)
 {
     struct meta_reports reports = {0};
+    struct clock_exchange clock = {};
     for (;;) {
         struct arena *a = arena_create(0);
         Sherd__V1__MetaHeartbeatRequest q = SHERD__V1__META_HEARTBEAT_REQUEST__INIT;
@@ -218,6 +220,7 @@ static void heartbeats(struct fiber *f, struct cluster_node *n)
         meta_report_begin(&reports, meta_version(n->meta), &q);
         links_report(n->detours, a, &q);
         must(n->cluster, node_loops_report(f, &n->loops, a, &q), "report");
+        cluster_time_ask(&clock, n->loop, a, &q);
         uint64_t sent_ns = loop_clock_ns(n->loop);
         fiber_set_deadline(f, sent_ns + SECOND);
         q.metadata = meta_seat_report(n->seat, a);
@@ -229,6 +232,7 @@ static void heartbeats(struct fiber *f, struct cluster_node *n)
         }
         n->stored_version = rpc_node_version(n->rpc)->now;
         if (st == NULL) {
+            cluster_time_hear(&clock, n->loop, sent_ns, r);
             node_loops_heard(&n->loops, &(struct node_news){.sent_ns = sent_ns,
                                                             .is_confirmed = r->is_confirmed,
                                                             .revision = r->revision});

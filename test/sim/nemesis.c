@@ -13,6 +13,7 @@
 #include "metadata/catalog.h"
 #include "sql/codec.h"
 #include "workload.h"
+#include "wrong_clocks.h"
 
 #include <stdio.h>
 
@@ -32,6 +33,7 @@ static void restart_now(void *ctx)
     struct cluster_node *n = &world.cluster.nodes[x->node];
     if (!n->is_up && !n->is_gone && n->boots == x->boots && n->id != n->cluster->rejoining_node) {
         cluster_boot(&world.cluster, x->node);
+        wrong_clocks_boot(x->node);
     }
     mem_free(x);
 }
@@ -218,7 +220,7 @@ static uint64_t stop_leader(void)
         sim_net_heal(c->net);
         isolate(id);
     }
-    if (n->settings.config.quorum_reads && !world.keeps_wall_clock) {
+    if (n->settings.config.quorum_reads) {
         cluster_stop_clock(n);
     } else {
         cluster_pause(n, true);
@@ -276,10 +278,7 @@ static void strike(void *ctx)
         }
         break;
     case 10:
-        if (n->is_up) {
-            cluster_set_clock(n, 0.995 + (double)below(11) / 1000.0,
-                              world.keeps_wall_clock ? 0 : (int64_t)below(7200000000) - 3600000000);
-        }
+        wrong_clocks_strike(id);
         break;
     case 11:
         if (n->is_up) {
@@ -592,10 +591,12 @@ void nemesis_heal(void)
         cluster_pause(n, false);
         cluster_set_disk(n, 100000, 300000);
     }
+    wrong_clocks_heal();
 }
 
 void nemesis_start(void)
 {
+    wrong_clocks_start();
     sim_at(world.cluster.sim, now() + 300000000, strike, NULL);
     if (world.cluster.seed % 3 == 0) {
         reshape(NULL);

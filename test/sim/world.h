@@ -17,7 +17,6 @@ struct world {
     enum txn_isolation isolation; /* of the clients that are checked strictly */
     bool reserves; /* the clients set sherd.reserve_reads */
     bool calm;
-    bool keeps_wall_clock;              /* no node's clock is set to another time */
     bool is_ending;                     /* clients stop */
     uint64_t started_ns;                /* begin of the faults */
     uint64_t healed_ns;                 /* end of the faults; 0 = not yet */

@@ -16,6 +16,7 @@
 #ifndef API_ARCHIVE_H
 #define API_ARCHIVE_H
 
+#include "api/clock_log.h"
 #include "api/pb.h"
 #include "base/config.h"
 #include "base/fiber.h"
@@ -129,8 +130,6 @@ struct backups {
 
 /* "90s", "5m", "14d"; 0: it is none. */
 uint64_t archive_duration_ms(const char *text);
-/* "2026-12-18 10:05:00.123+00" */
-const char *archive_time(struct arena *a, uint64_t ts);
 char *manifest_name(struct arena *a, const Sherd__V1__ArchiveManifest *m);
 struct status *manifest_get(struct fiber *f, struct place *p, const char *name, struct arena *a,
                             Sherd__V1__ArchiveManifest **out) STATUS_MUST_CHECK;
@@ -146,13 +145,19 @@ struct status *manifest_find_files(struct fiber *f, struct place *p,
 struct status *backups_list(struct fiber *f, struct place *p, struct arena *a,
                             struct backups *out) STATUS_MUST_CHECK;
 
+/* The clock log of the newest backup that can be read. */
+struct status *backups_clock_log(struct fiber *f, struct place *p, const struct backups *l,
+                                 struct arena *a, struct slice *out) STATUS_MUST_CHECK;
+
 /* Of a restore: the latest timestamp from `first` to `last` that the backups have. */
 struct moment {
     uint64_t first, last;
+    int64_t time_ms;
+    bool is_time;   /* The backups' clock log has yet to turn `time_ms` into timestamps. */
     bool is_rescue; /* instead: the end of the last backup before the rescue at `first` */
 };
 #define MOMENT_NEWEST ((struct moment){.last = UINT64_MAX})
-struct moment moment_of_wall(int64_t wall_ms);
+#define MOMENT_AT(ms) ((struct moment){.time_ms = (ms), .is_time = true})
 /* AT 'before rescue at <time>', as "sherd rescue" prints it. */
 #define MOMENT_BEFORE "before rescue at "
 
@@ -188,19 +193,19 @@ struct verification {
 struct status *backups_verify_as(struct fiber *f, struct place *p,
                                  struct verification *v) STATUS_MUST_CHECK;
 /* A warning, or NULL, in *out: the place has rows of a backup that began after `end` and has no manifest. */
-struct status *backups_find_unfinished(struct fiber *f, struct place *p, uint64_t end,
-                                       struct status **out) STATUS_MUST_CHECK;
+struct status *backups_find_unfinished(struct fiber *f, struct place *p, struct slice log,
+                                       uint64_t end, struct status **out) STATUS_MUST_CHECK;
 struct recovery_window {
     uint64_t begin;
     uint64_t gap_from, gap_to; /* No backup has the time between these; 0: there is no such gap. */
     bool has_expired;          /* Older backups exist, which the window does not need. */
 };
 /* The window that backups_expire() would leave. It deletes nothing. */
-struct status *backups_window(struct fiber *f, struct place *p, int64_t wall_ms,
+struct status *backups_window(struct fiber *f, struct place *p, uint64_t kept_from,
                               struct recovery_window *out) STATUS_MUST_CHECK;
-/* Deletes the backups that no moment from that time on needs, but never the newest chain.
+/* Deletes the backups that no moment from that timestamp on needs, but never the newest chain.
  * *out describes those that are left, with their last gap. */
-struct status *backups_expire(struct fiber *f, struct place *p, int64_t wall_ms,
+struct status *backups_expire(struct fiber *f, struct place *p, uint64_t kept_from,
                               struct recovery_window *out) STATUS_MUST_CHECK;
 /* The files of a job, unless it has a manifest. */
 struct status *backups_abandon(struct fiber *f, struct place *p, uint64_t job) STATUS_MUST_CHECK;

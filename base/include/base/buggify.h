@@ -215,6 +215,7 @@
     X(STANDBY_NO_JUMP, "sequences go on without a jump after a loss")                              \
     X(STANDBY_ANY_HISTORY, "a round does not compare the promotions of the two sites")             \
     X(RESCUE_NO_JUMP, "rescued metadata goes on with the timestamps and ids that it has")          \
+    X(TIME_ONE_WITNESS, "the metadata leader believes its own wall clock at once")                 \
     X(TSO_BACKWARD, "a new metadata leader may repeat timestamps")                                 \
     X(LEAD_ROTATES, "a split gives the new range shard to another node")                           \
     X(LEAD_NO_MARGIN, "leaders regather at the load at which they spill")                          \

@@ -44,8 +44,8 @@ struct timer {
  * loop_clock_ns() reads the clock: for leases and measurements. */
 uint64_t loop_now_ns(struct loop *l);
 uint64_t loop_clock_ns(struct loop *l);
-/* Wall clock, milliseconds and microseconds since 1970: for humans and for the value of now() only.
- * No decision rests on it. */
+/* The cluster's time, in milliseconds and microseconds since 1970. It may jump, so nothing expires by it:
+ * see base/loop/cluster_clock.h. */
 int64_t loop_wall_ms(struct loop *l);
 int64_t loop_wall_us(struct loop *l);
 

@@ -25,6 +25,10 @@ struct site_status {
 bool site_status_read(struct meta_client *c, struct arena *a, int64_t now_ms,
                       struct site_status *out);
 
+/* The clock log of the site that is the primary, to which all moments belong. */
+struct slice site_clock_log(struct meta_client *c, struct arena *a);
+const char *site_time_text(struct meta_client *c, struct arena *a, uint64_t moment);
+
 /* M14: whether this is a primary that is read-only until the other site or the operator answers. */
 bool site_is_waiting(const Sherd__V1__SiteDesc *site);
 #define SITE_WAITING_HINT                                                                          \

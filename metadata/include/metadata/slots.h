@@ -11,7 +11,7 @@
 #define METADATA_SLOTS_H
 
 #include "metadata/client.h"
-#include "metadata/timestamps.h"
+#include "metadata/cluster_time.h"
 
 #include "sherd/v1/catalog.pb-c.h"
 
@@ -57,18 +57,19 @@ static inline bool slot_has_pending(const Sherd__V1__SlotDesc *d)
 
 /* The age of the oldest commit that the consumer has not confirmed. Positions are stored every few
  * seconds, so a recent one counts only once a commit is known to be waiting there. */
-static inline uint64_t slot_lag_ms(const Sherd__V1__SlotDesc *d, int64_t wall_ms)
+static inline uint64_t slot_lag_ms(struct meta_client *c, const Sherd__V1__SlotDesc *d)
 {
     enum { RECENT_MS = 10000 };
-    int64_t age_ms = wall_ms - tso_wall_ms(slot_position(d));
-    return age_ms > (slot_has_pending(d) ? 0 : RECENT_MS) ? (uint64_t)age_ms : 0;
+    uint64_t age_ms = meta_age_ms(c, slot_position(d));
+    return age_ms > (slot_has_pending(d) ? 0 : RECENT_MS) ? age_ms : 0;
 }
 
 /* While a node is low on space, a slot that is 10 s behind may be given up. This warns before that. */
-static inline bool slot_is_at_risk(const Sherd__V1__SlotDesc *d, int64_t wall_ms, bool is_space_low)
+static inline bool slot_is_at_risk(struct meta_client *c, const Sherd__V1__SlotDesc *d,
+                                   bool is_space_low)
 {
     enum { WARNING_MS = 7000 };
-    return is_space_low && slot_has_pending(d) && slot_lag_ms(d, wall_ms) > WARNING_MS;
+    return is_space_low && slot_has_pending(d) && slot_lag_ms(c, d) > WARNING_MS;
 }
 
 #endif

@@ -1,10 +1,11 @@
 /* See holds.h. */
 #include "holds.h"
 
+#include "api/timestamps.h"
 #include "base/buggify.h"
 #include "ddl/ddl.h"
 #include "metadata/bases.h"
-#include "metadata/timestamps.h"
+#include "metadata/cluster_time.h"
 #include "metadata/uncataloged.h"
 
 #include <inttypes.h>
@@ -56,7 +57,8 @@ struct status *hold_take(struct ddl *d, uint64_t id, uint64_t ts, uint32_t datab
     }
     uint64_t standing = meta_standing_hold(meta) != NO_HOLD ? meta_standing_hold(meta) : id;
     uint64_t ttl = tso_of_wall((int64_t)d->router->config->gc_ttl_s * 1000);
-    if (ts < id && id - ts > ttl && standing + ttl <= id && !bug_on(BUG_BRANCH_BELOW_HOLD)) {
+    if (ts < meta_aged(meta, (uint64_t)tso_wall_ms(ttl)) && standing + ttl <= id &&
+        !bug_on(BUG_BRANCH_BELOW_HOLD)) {
         return status_hint(too_old(id - ttl, id), "See storage.gc_ttl.");
     }
     if (ts < standing && !bug_on(BUG_BRANCH_BELOW_HOLD)) {

@@ -9,8 +9,9 @@
 #include "schema/schema_txn.h"
 
 #include "api/pb.h"
+#include "api/timestamps.h"
 #include "base/log.h"
-#include "metadata/timestamps.h"
+#include "metadata/cluster_time.h"
 
 enum { TAKE_OVER_MS = 60000 };
 
@@ -105,8 +106,8 @@ static struct status *wipe_due(struct fiber *f, struct router *r, uint64_t water
 static bool has_due_truncation(struct router *r, uint64_t watermark)
 {
     uint64_t oldest = first_key_id(r, KEY_TRUNCATED);
-    int64_t age_ms = loop_wall_us(r->loop) / 1000 - (int64_t)tso_wall_ms(oldest);
-    return oldest != 0 && (oldest <= watermark || age_ms >= (int64_t)r->config->gc_ttl_s * 1000);
+    uint64_t aged = meta_aged(r->meta, (uint64_t)r->config->gc_ttl_s * 1000);
+    return oldest != 0 && (oldest <= watermark || oldest <= aged);
 }
 
 static struct status *run_wiper(struct fiber *f, struct active_job *job)

@@ -10,11 +10,11 @@
 
 #include "session/session_internal.h"
 
+#include "api/timestamps.h"
 #include "base/check.h"
 #include "base/loop/interrupt.h"
 #include "base/mem.h"
 #include "catalog/site.h"
-#include "metadata/timestamps.h"
 #include "sql/array.h"
 #include "sql/codec.h"
 

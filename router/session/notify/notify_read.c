@@ -8,9 +8,10 @@
 #include "router_shared.h"
 #include "session/session_internal.h"
 
+#include "api/timestamps.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "metadata/timestamps.h"
+#include "metadata/cluster_time.h"
 
 #include <stdlib.h>
 
@@ -238,7 +239,7 @@ static struct status *sweep(struct fiber *f, struct router *r, struct notify_dat
 {
     uint64_t now;
     TRY(meta_timestamp(f, r->meta, &now));
-    uint64_t limit = back(now, NOTIFY_KEPT_MS);
+    uint64_t limit = meta_aged(r->meta, NOTIFY_KEPT_MS);
     struct changes c = {.arena = arena_create(0)};
     struct buf start = {0}, end = {0};
     notify_key(&start, d->id, d->swept_to);

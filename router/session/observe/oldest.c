@@ -1,7 +1,8 @@
 /* Finds the oldest transactions and snapshots of a loop. See router/long_running.h. */
 #include "router/long_running.h"
 
-#include "metadata/timestamps.h"
+#include "api/timestamps.h"
+#include "metadata/cluster_time.h"
 #include "session/session_internal.h"
 #include "sql/datetime.h"
 #include "txn/summary.h"
@@ -38,7 +39,7 @@ void long_running_find(const struct router *r, struct long_running *out)
             keep_older(&out->transaction, (s->txn_now_us + EPOCH_2000_US) / 1000, s);
         }
         if (s->txn != NULL && !s->is_lost) {
-            int64_t ms = tso_wall_ms(txn_summary(s->txn).oldest_read);
+            int64_t ms = meta_time_ms(r->meta, txn_summary(s->txn).oldest_read);
             bool is_past = txn_as_of(s->txn) != 0;
             keep_older(&out->snapshots[is_past ? GC_HOLDER_HISTORICAL_READ : GC_HOLDER_TRANSACTION],
                        ms, s);
@@ -46,7 +47,7 @@ void long_running_find(const struct router *r, struct long_running *out)
         }
     }
     for (struct txn_summary t = {0}; txn_next(r, &t);) {
-        int64_t ms = tso_wall_ms(t.oldest_read);
+        int64_t ms = meta_time_ms(r->meta, t.oldest_read);
         if (is_older(ms, of_sessions_ms)) {
             keep_older(&out->snapshots[GC_HOLDER_BACKGROUND], ms, NULL);
         }

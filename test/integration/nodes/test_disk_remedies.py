@@ -8,19 +8,16 @@ usage: test_disk_remedies.py [part of the names of the cases]
 import base64
 import contextlib
 import os
-import pathlib
 import random
-import struct
 import subprocess
 import sys
-import time
 
 import psycopg2
 
 from cluster import query
 from nodes.test_disk_faults import Disk, make_low, why_no_disks
 from server import Server, await_that, expect, expect_text, run_cases
-from slow_disk import library
+from wall_clocks import confirm, give_clock
 
 MB = 1 << 20
 RNG = random.Random(7)
@@ -58,16 +55,15 @@ def refusal(conn, sql):
 def notifications():
     """VACUUM frees the notifications that no listener can need, although no router deletes them after a restart."""
     def start(minutes):
-        pathlib.Path(s.dir, "clock").write_bytes(struct.pack("qqd", time.time_ns(), minutes * 60 * 10**9, 1))
-        return s.start().connect()
+        give_clock(s, minutes * 60)
+        confirm(s.start().ports["grpc"])
+        return s.connect()
 
     def send(conn, megabytes):
         payloads = [base64.b64encode(RNG.randbytes(3072)).decode() for _ in range(256 * megabytes)]
         query(conn, "SELECT count(pg_notify('c', p)) FROM unnest(%s) p", (payloads,))
 
     with small_disk() as (s, disk):
-        s.environment.update(LD_PRELOAD=library("wall_clock"), WALL_CLOCK=f"{s.dir}/clock",
-                             ASAN_OPTIONS=os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0")
         conn = start(0)
         send(conn, 3)
         query(conn, "CREATE DATABASE gone")

@@ -23,6 +23,7 @@ import time
 
 import psycopg2
 
+import wall_clocks
 from alert_rules import EXPRESSIONS, fires, samples_of
 from cluster import free_port_range, query
 from server import Server, await_that, expect, expect_text, run_cases
@@ -138,9 +139,12 @@ def write_secret(path, *lines):
     return path
 
 
-def set_clock(s, hours):
-    pathlib.Path(s.dir, "clock.new").write_bytes(struct.pack("qqd", time.time_ns(), int(hours * 3600e9), 1))
-    os.rename(f"{s.dir}/clock.new", f"{s.dir}/clock")
+def set_clock(s, hours, db=None):
+    """With a connection, the new time is confirmed, so that things expire by it."""
+    wall_clocks.set_clock(s, hours * 3600)
+    if db:
+        wall_clocks.await_time(db, hours * 3600)
+        wall_clocks.confirm(s.ports["grpc"])
 
 
 def single(stack, values=None, *, with_clock=False):
@@ -149,9 +153,7 @@ def single(stack, values=None, *, with_clock=False):
     pathlib.Path(s.dir, "failpoints").touch()
     s.environment["SHERD_FAILPOINT"] = f"@{s.dir}/failpoints"
     if with_clock:
-        set_clock(s, 0)
-        s.environment.update(LD_PRELOAD=library("wall_clock"), WALL_CLOCK=f"{s.dir}/clock",
-                             ASAN_OPTIONS=os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0")
+        wall_clocks.give_clock(s)
     s.start(PATIENCE_S)
     return s, s.connect(), Watch(s)
 
@@ -307,13 +309,13 @@ def hours_pass(stack):
     old = s.connect()
     query(old, "BEGIN; TABLE t")
     w.is_green()
-    set_clock(s, 0.1)
+    set_clock(s, 0.1, db)
     w.sees("SwitchUnfinished", '"sherd migrate back"', 'database "sherd"', label='database="sherd"')
     query(db, "ALTER DATABASE sherd RESET sherd_migrate.pause")
     w.sees("WayBackDead", 'database "sherd"', "has not connected", label=f'slot="{way_back}"')
     expect(len(w.console("WayBackDead")) == 1, "another slot is taken for a way back")
     query(db, "INSERT INTO t VALUES (1)")
-    set_clock(s, 3)
+    set_clock(s, 3, db)
     w.sees("WayBackDead", "has not applied a commit")
     w.sees("SlotBehind", f'"{way_back}"', label=f'slot="{way_back}"')
     w.sees("BackupBehind", 'archive "a" is paused', label='archive="a"')
@@ -334,7 +336,7 @@ def hours_pass(stack):
     query(db, "BACKUP a")
     w.sees("ArchiveGap", 'archive "a" has a gap from', label='archive="a"')
     query(db, "ALTER ARCHIVE a SET (keep = '1s')")
-    set_clock(s, 4)
+    set_clock(s, 4, db)
     query(db, "BACKUP a")
     w.sees_no("ArchiveGap")
     query(db, "DROP ARCHIVE a")
@@ -467,6 +469,16 @@ def resources(stack):
     sherd("cert", "create-node", 1, "127.0.0.1", "--dir", certs, "--replace")
     send_sighup(s)
     expect_text(Watch(s, certs=certs).status().stdout, "node 1 or of its CA expires", "replace the CA")
+
+
+@causes("ClockOff", "ClockJumped")
+def wrong_clock(stack):
+    s, _, w = single(stack, with_clock=True)
+    set_clock(s, -1)
+    w.sees("ClockOff", "the clock of node 1 is 3600 s behind")
+    w.sees("ClockJumped", "no second witness")
+    set_clock(s, 0)
+    w.sees_no("ClockOff", "ClockJumped")
 
 
 @causes()

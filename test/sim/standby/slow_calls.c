@@ -8,8 +8,8 @@
  */
 #include "sites.h"
 
+#include "api/timestamps.h"
 #include "metadata/site.h"
-#include "metadata/timestamps.h"
 #include "participant/fences.h"
 #include "participant/work.h"
 #include "rpc_impl.h"

@@ -71,7 +71,6 @@ void branches_configure(struct cluster *c)
     c->version_max = VERSION_TO;
     c->gc_ttl_s = GC_TTL_S;
     sched_gc_step_ms = 300;
-    world.keeps_wall_clock = true; /* Timestamps stand still after a clock has been ahead. */
     vary_settings = c->vary_settings;
     c->vary_settings = vary_settings != NULL ? keep_gc_ttl_short : NULL;
     for (int i = 0; i < ACTIONS && c->seed % 50 == 0; i++) {

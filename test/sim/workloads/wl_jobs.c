@@ -71,7 +71,6 @@ static void setup(struct fiber *f, struct client *c)
     if (!state.is_set_up) {
         return;
     }
-    world.keeps_wall_clock = true; /* After a jump of an hour, schedules wait for that hour. */
     set_up_archive(f, c);
     sql_must(f, c, NULL,
              "CREATE EXTENSION vector; CREATE TABLE spot (id int PRIMARY KEY, at vector(2))");

@@ -13,10 +13,10 @@
 #include "rows.h"
 #include "workload.h"
 
+#include "api/timestamps.h"
 #include "base/scoped.h"
 #include "journal/journal.h"
 #include "metadata/journals.h"
-#include "metadata/timestamps.h"
 #include "server_impl.h"
 #include "sql/codec.h"
 #include "stream/upkeep.h"

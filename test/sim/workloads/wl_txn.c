@@ -11,9 +11,9 @@
 #include "rows.h"
 #include "workload.h"
 
+#include "api/timestamps.h"
 #include "base/check.h"
 #include "base/mem.h"
-#include "metadata/timestamps.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,4 +1,5 @@
 sherd_test(test_api_pb SOURCES test_pb.c LINK sherd::api)
+sherd_test(test_api_clock_log SOURCES test_clock_log.c LINK sherd::api)
 sherd_test(test_api_status_pb SOURCES test_status_pb.c LINK sherd::api)
 sherd_test(test_api_rpc SOURCES test_rpc.c LINK sherd::api)
 sherd_test(test_api_rpc_loops SOURCES test_rpc_loops.c LINK sherd::api)

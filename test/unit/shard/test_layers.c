@@ -2,12 +2,12 @@
 #include "server_world.h"
 
 #include "api/pb.h"
+#include "api/timestamps.h"
 #include "base/log.h"
 #include "base/rng.h"
 #include "base/store/warm.h"
 #include "branch/base_records.h"
 #include "branch/fetch.h"
-#include "metadata/timestamps.h"
 #include "sql/codec.h"
 
 #include "sherd/v1/repair.pb-c.h"

@@ -1,0 +1,410 @@
+/* See timekeeper.h. Times are in microseconds, and the offsets count from the monotonic clock. */
+#include "timekeeper.h"
+
+#include "base/buggify.h"
+#include "base/log.h"
+#include "base/loop/host_clock.h"
+#include "base/order.h"
+#include "base/scoped.h"
+#include "metadata/cluster_time.h"
+#include "server_impl.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+constexpr int64_t MS_US = 1000;
+constexpr int64_t SECOND_US = 1000 * MS_US;
+constexpr int64_t LOOK_US = 200 * MS_US;
+/* A step has lasted after this time, or after its own length if that is shorter. */
+constexpr int64_t SETTLING_US = 600 * SECOND_US;
+/* A start is no step if it comes so close to the last timestamp. */
+constexpr int64_t RESTART_US = 60 * SECOND_US;
+/* A few elections in a row leave the timestamps so far ahead. They then wait for the time. */
+constexpr int64_t WINDOWS_US = 10 * SECOND_US;
+constexpr int64_t RESCUE_US = 60 * SECOND_US;
+constexpr int64_t SLEW_DIVISOR = 50; /* twice the rate by which a clock may be off */
+/* The year 2200. A later time is taken for a broken clock, because timestamps end in 2248. */
+constexpr int64_t TIME_MAX_US = 7'258'118'400 * SECOND_US;
+
+/* ---- the state ---- */
+
+static int64_t monotonic_us(struct meta_server *s)
+{
+    return (int64_t)(loop_clock_ns(s->loop) / 1000);
+}
+
+static int64_t us_of(uint64_t ts)
+{
+    return tso_wall_ms(ts) * MS_US;
+}
+
+static uint64_t ts_of(int64_t us)
+{
+    return tso_of_wall(us / MS_US);
+}
+
+static struct slice log_in(const struct omap *map)
+{
+    const struct omap_entry *e = omap_get(map, slice_str(META_KEY_CLOCK));
+    return e != nullptr ? omap_entry_value(e) : (struct slice){};
+}
+
+static int64_t lead_us(struct meta_server *s)
+{
+    return clock_log_last(log_in(&s->fsm.map)).lead_ms * MS_US;
+}
+
+static int64_t time_us(struct meta_server *s)
+{
+    return monotonic_us(s) + s->time.offset_us;
+}
+
+static void set_offset(struct meta_server *s, int64_t offset_us)
+{
+    s->time.offset_us = offset_us;
+    s->tso.offset_us = offset_us + lead_us(s);
+}
+
+/* What is left of the last step's doubt. */
+static struct clock_doubt doubt_of(struct meta_server *s)
+{
+    struct clock_doubt d = clock_log_doubt(log_in(&s->fsm.map));
+    return s->time.witnessed_ts < d.settles_at && !bug_on(BUG_TIME_ONE_WITNESS)
+               ? d
+               : (struct clock_doubt){.confirmed_at = d.confirmed_at};
+}
+
+static int64_t witnessed_us(struct meta_server *s)
+{
+    return us_of(s->time.witnessed_ts) - lead_us(s) - (doubt_of(s).ms * MS_US);
+}
+
+static int64_t settling_us(int64_t step_us)
+{
+    return step_us < SETTLING_US ? step_us : SETTLING_US;
+}
+
+/* ---- steps ---- */
+
+struct stepping {
+    struct meta_server *server;
+    uint64_t term;
+    int64_t offset_us;
+    enum clock_step_kind kind;
+};
+
+static struct status *put_step(struct meta_batch *b, void *ctx)
+{
+    const struct stepping *x = ctx;
+    struct meta_server *s = x->server;
+    if (s->term != x->term) {
+        return meta_not_leader(s);
+    }
+    int64_t new_us = monotonic_us(s) + x->offset_us;
+    uint64_t present = max_u64(s->tso.last + 1, ts_of(time_us(s) + lead_us(s)));
+    struct clock_step step = {.from = x->kind == STEP_FROM_UNKNOWN ? 0 : s->time.witnessed_ts,
+                              .to = max_u64(ts_of(us_of(present) + MS_US), ts_of(new_us)),
+                              .kind = x->kind};
+    step.lead_ms = tso_wall_ms(step.to) - (new_us / MS_US);
+    struct clock_doubt doubt = doubt_of(s);
+    int64_t doubt_us = x->kind == STEP_FROM_UNKNOWN ? 0 : new_us - witnessed_us(s);
+    doubt_us = doubt_us > CLOCK_TOLERANCE_US ? doubt_us : 0;
+    doubt.is_disputed |= x->kind == STEP_OF_CLOCKS && x->offset_us > s->time.offset_us;
+    doubt.is_disputed &= doubt_us > 0;
+    doubt.ms = doubt_us / MS_US;
+    doubt.settles_at = step.to + ts_of(settling_us(doubt_us));
+    doubt.confirmed_at = clock_log_doubt(log_in(&b->work)).confirmed_at;
+    SCOPED_BUF(log);
+    clock_log_put(&log, log_in(&b->work), doubt, &step);
+    meta_batch_put(b, slice_str(META_KEY_CLOCK), buf_slice(&log));
+    return nullptr;
+}
+
+/* Goes on from the last timestamp, which is all that is known. */
+static void resume(struct meta_server *s)
+{
+    uint64_t ts = max_u64(s->tso.last, clock_log_last(log_in(&s->fsm.map)).to);
+    s->time.witnessed_ts = ts;
+    set_offset(s, us_of(ts) - lead_us(s) - monotonic_us(s));
+}
+
+/* The wait is not cut short, since this leader must learn whether its step is in the log. */
+static struct status *take_step(struct fiber *f, struct meta_server *s, int64_t offset_us,
+                                enum clock_step_kind kind)
+{
+    struct stepping x = {s, s->term, offset_us, kind};
+    int64_t change_ms = (offset_us - s->time.offset_us) / MS_US;
+    s->time.is_stepping = true;
+    fiber_mask(f);
+    struct status *st = meta_decide(f, s, put_step, &x);
+    fiber_unmask(f);
+    if (s->term != x.term || !s->is_leading) {
+        return st;
+    }
+    s->time.is_stepping = false;
+    cond_broadcast(&s->tso_cond);
+    TRY(st);
+    s->time.witnessed_ts = clock_log_last(log_in(&s->fsm.map)).to;
+    s->time.behind_since = 0;
+    set_offset(s, offset_us);
+    LOG_AT("metadata", kind == STEP_OVER_SILENCE ? LOG_INFO : LOG_WARN,
+           "the cluster's time has moved by %+" PRId64 " s, and timestamps are %" PRId64
+           " s ahead of it",
+           change_ms / 1000, lead_us(s) / SECOND_US);
+    return nullptr;
+}
+
+/* ---- a new leader ---- */
+
+static void finish_start(struct meta_server *s)
+{
+    s->time.is_started = true;
+    meta_oracle_open(s);
+}
+
+/* The node's own clock continues the predecessor's time, if it has heard of the last step. Otherwise
+ * its wall clock stands in for the majority until the heartbeats have come. */
+static bool has_continuous_clock(struct meta_server *s)
+{
+    uint64_t last_step = 0;
+    return cluster_clock_witnessed_timestamp_ms(s->loop, &last_step) != 0 &&
+           last_step == clock_log_last(log_in(&s->fsm.map)).to;
+}
+
+static int64_t first_offset_us(struct meta_server *s)
+{
+    struct clock_news heard;
+    int64_t offset_us =
+        cluster_clock_get(s->loop, &heard) ? heard.offset_us : loop_host_offset_us(s->loop);
+    return monotonic_us(s) + offset_us < TIME_MAX_US ? offset_us : s->time.offset_us;
+}
+
+void timekeeper_lead(struct meta_server *s)
+{
+    s->time = (struct timekeeper){};
+    resume(s);
+    int64_t offset_us = first_offset_us(s), change_us = offset_us - s->time.offset_us;
+    bool is_continuous = has_continuous_clock(s);
+    bool is_behind = change_us < -RESTART_US && log_in(&s->fsm.map).len > 0;
+    if (!is_continuous && s->tso.last != 0 && (change_us > RESTART_US || is_behind)) {
+        return;
+    }
+    set_offset(s, offset_us);
+    uint64_t last_step = 0;
+    s->time.witnessed_ts =
+        is_continuous ? tso_of_wall(cluster_clock_witnessed_timestamp_ms(s->loop, &last_step))
+                      : ts_of(time_us(s) + lead_us(s));
+    finish_start(s);
+}
+
+struct status *timekeeper_start(struct fiber *f, struct meta_server *s)
+{
+    while (!s->time.is_started && s->time.is_stepping && meta_is_ready(s)) {
+        TRY(cond_wait(f, &s->tso_cond));
+    }
+    if (s->time.is_started || !meta_is_ready(s)) {
+        return nullptr;
+    }
+    uint64_t term = s->term;
+    resume(s);
+    int64_t offset_us = first_offset_us(s), least_us = witnessed_us(s) - monotonic_us(s);
+    if (offset_us > s->time.offset_us) {
+        TRY(take_step(f, s, offset_us, STEP_OVER_SILENCE));
+    } else if (doubt_of(s).ms != 0) {
+        TRY(take_step(f, s, offset_us > least_us ? offset_us : least_us, STEP_OF_CLOCKS));
+    }
+    if (s->term == term && s->is_leading) {
+        finish_start(s);
+    }
+    return nullptr;
+}
+
+void timekeeper_rescue(struct meta_batch *b, uint64_t last_known, int64_t wall_ms)
+{
+    SCOPED_BUF(log);
+    struct slice old = log_in(&b->work);
+    uint64_t present = tso_of_wall(wall_ms + clock_log_last(old).lead_ms);
+    struct clock_step step = {.from = max_u64(last_known, clock_log_last(old).to),
+                              .to = ts_of(us_of(max_u64(present, b->fsm->tso_limit)) + RESCUE_US),
+                              .kind = STEP_OVER_SILENCE};
+    step.lead_ms = tso_wall_ms(step.to) - wall_ms;
+    struct clock_doubt doubt = {.confirmed_at = clock_log_doubt(old).confirmed_at};
+    int64_t doubt_us = (wall_ms - clock_log_time(old, step.from)) * MS_US;
+    if (doubt_us > RESTART_US) {
+        doubt.ms = doubt_us / MS_US;
+        doubt.settles_at = step.to + ts_of(settling_us(doubt_us));
+    }
+    clock_log_put(&log, old, doubt, &step);
+    meta_batch_put(b, slice_str(META_KEY_CLOCK), buf_slice(&log));
+    b->tso_limit = step.to + 1;
+}
+
+/* ---- the majority ---- */
+
+void timekeeper_take(struct meta_server *s, struct meta_node_seen *seen,
+                     const Sherd__V1__ClockReading *reading)
+{
+    struct clock_vote *v = &seen->vote;
+    int64_t now_us = monotonic_us(s);
+    if (reading == nullptr) { /* It is a node of an earlier release. */
+        v->state = VOTE_ABSTAINS;
+        return;
+    }
+    if (seen->node_id == s->options.node_id) {
+        v->least_us = v->most_us = loop_host_offset_us(s->loop);
+    } else if (reading->term == s->term && reading->leader_us > now_us - CLOCK_AGREEMENT_US &&
+               reading->leader_us < now_us + CLOCK_TOLERANCE_US) {
+        v->most_us = reading->offset_us;
+        v->least_us = reading->offset_us - reading->error_us;
+    } else { /* It rests on a reply from before an election, or a jump of a monotonic clock. */
+        v->state = VOTE_NONE;
+        return;
+    }
+    v->state = v->most_us < TIME_MAX_US - now_us ? VOTE_GIVEN : VOTE_ABSTAINS;
+}
+
+static int by_value(const void *x, const void *y)
+{
+    int64_t p = *(const int64_t *)x, q = *(const int64_t *)y;
+    return (p > q) - (p < q);
+}
+
+static size_t voter_count(struct meta_server *s)
+{
+    struct group_replica members[GROUP_REPLICAS_MAX];
+    size_t voters = 0;
+    for (size_t i = group_config(s->group, members, GROUP_REPLICAS_MAX); i-- > 0;) {
+        voters += members[i].is_voter;
+    }
+    return voters;
+}
+
+/* The offset nearest to the present one that no majority calls too early or too late. Returns false if
+ * too few nodes have voted. */
+static bool find_majority(struct meta_server *s, int64_t *out_offset_us)
+{
+    SCOPED_ARENA(a);
+    int64_t *least = ARENA_ARRAY(a, int64_t, s->seen_count + 1);
+    int64_t *most = ARENA_ARRAY(a, int64_t, s->seen_count + 1);
+    int64_t offset_us = s->time.offset_us;
+    size_t heard = 0, votes = 0;
+    for (size_t i = 0; i < s->seen_count; i++) {
+        const struct clock_vote *v = &s->seen[i].vote;
+        bool is_heard = meta_node_heard(s, s->seen[i].node_id);
+        heard += is_heard;
+        if (is_heard && v->state != VOTE_NONE) {
+            least[votes] = v->state == VOTE_GIVEN ? v->least_us : offset_us;
+            most[votes++] = v->state == VOTE_GIVEN ? v->most_us : offset_us;
+        }
+    }
+    size_t majority = (max_u64(heard, voter_count(s)) / 2) + 1;
+    if (votes < majority) {
+        return false;
+    }
+    qsort(least, votes, sizeof(*least), by_value);
+    qsort(most, votes, sizeof(*most), by_value);
+    offset_us = offset_us < least[votes - majority] ? least[votes - majority] : offset_us;
+    offset_us = offset_us > most[majority - 1] ? most[majority - 1] : offset_us;
+    /* The leader's own wall clock is known precisely, and so it is preferred among equals. */
+    int64_t own_us = loop_host_offset_us(s->loop);
+    bool is_equal = llabs(own_us - offset_us) < CLOCK_TOLERANCE_US / 2;
+    *out_offset_us = is_equal || bug_on(BUG_TIME_ONE_WITNESS) ? own_us : offset_us;
+    return true;
+}
+
+/* W3. Returns the offset to take now. */
+static int64_t hold_off(struct meta_server *s, int64_t offset_us, uint64_t now_ts)
+{
+    struct timekeeper *t = &s->time;
+    int64_t least_us = witnessed_us(s) - monotonic_us(s), behind_us = t->offset_us - offset_us;
+    if (offset_us > least_us - CLOCK_TOLERANCE_US) {
+        t->behind_since = 0;
+        return offset_us;
+    }
+    if (t->offset_us - least_us > CLOCK_AGREEMENT_US) {
+        return least_us;
+    }
+    if (t->behind_since == 0 || llabs(behind_us - t->behind_us) > 2 * CLOCK_TOLERANCE_US) {
+        t->behind_since = now_ts;
+        t->behind_us = behind_us;
+    }
+    bool has_lasted = now_ts >= t->behind_since + ts_of(settling_us(behind_us));
+    return has_lasted || doubt_of(s).confirmed_at > t->behind_since ? offset_us : t->offset_us;
+}
+
+static struct status *put_empty_log(struct meta_batch *b, void *ctx)
+{
+    (void)ctx;
+    SCOPED_BUF(log);
+    if (log_in(&b->work).len == 0) {
+        clock_log_put(&log, (struct slice){}, (struct clock_doubt){}, nullptr);
+        meta_batch_put(b, slice_str(META_KEY_CLOCK), buf_slice(&log));
+    }
+    return nullptr;
+}
+
+struct status *timekeeper_look(struct fiber *f, struct meta_server *s)
+{
+    struct timekeeper *t = &s->time;
+    TRY(timekeeper_start(f, s));
+    uint64_t now_ns = loop_clock_ns(s->loop);
+    int64_t passed_us = (int64_t)(now_ns - t->looked_ns) / 1000, offset_us = 0;
+    if (!meta_is_ready(s) || !t->is_started || t->is_stepping ||
+        (passed_us < LOOK_US && s->seen_count > GROUP_REPLICAS_MAX) ||
+        !find_majority(s, &offset_us)) {
+        return nullptr;
+    }
+    t->looked_ns = now_ns;
+    uint64_t now_ts = ts_of(time_us(s) + lead_us(s));
+    int64_t change_us = hold_off(s, offset_us, now_ts) - t->offset_us;
+    if (llabs(change_us) > CLOCK_TOLERANCE_US) {
+        TRY(take_step(f, s, t->offset_us + change_us, STEP_OF_CLOCKS));
+        t->agreed_ns = t->offset_us == offset_us ? now_ns : 0;
+        return nullptr;
+    }
+    int64_t most_us = (passed_us < SECOND_US ? passed_us : SECOND_US) / SLEW_DIVISOR;
+    set_offset(s, t->offset_us + (change_us > most_us    ? most_us
+                                  : change_us < -most_us ? -most_us
+                                                         : change_us));
+    t->agreed_ns = now_ns;
+    t->witnessed_ts = max_u64(t->witnessed_ts, now_ts);
+    /* Timestamps get ahead by passing those of another site, or by many elections. Without a log, an
+     * earlier release has left them there. */
+    bool has_log = log_in(&s->fsm.map).len > 0;
+    if (us_of(s->tso.last) > us_of(now_ts) + WINDOWS_US) {
+        return take_step(f, s, t->offset_us, has_log ? STEP_OVER_SILENCE : STEP_FROM_UNKNOWN);
+    }
+    const struct meta_node_seen *own = meta_node_seen(s, s->options.node_id);
+    return !has_log && own != nullptr && own->vote.state == VOTE_GIVEN
+               ? meta_decide(f, s, put_empty_log, nullptr)
+               : nullptr;
+}
+
+Sherd__V1__ClusterTime *timekeeper_tell(struct meta_server *s, struct arena *a)
+{
+    const struct timekeeper *t = &s->time;
+    struct clock_doubt doubt = doubt_of(s);
+    Sherd__V1__ClusterTime *out = ARENA_NEW(a, Sherd__V1__ClusterTime);
+    sherd__v1__cluster_time__init(out);
+    out->term = t->is_started ? s->term : 0;
+    out->leader_us = monotonic_us(s);
+    out->offset_us = t->offset_us;
+    out->lead_us = s->tso.offset_us - t->offset_us;
+    out->last_step = clock_log_last(log_in(&s->fsm.map)).to;
+    out->doubt_us = (doubt.ms * MS_US) + (t->behind_since != 0 ? t->behind_us : 0);
+    out->is_disputed = doubt.is_disputed;
+    out->is_agreed = meta_is_ready(s) && !t->is_stepping && t->agreed_ns != 0 &&
+                     loop_clock_ns(s->loop) - t->agreed_ns < ms_to_ns(META_HEARD_MS);
+    return out;
+}
+
+uint64_t timekeeper_aged(struct meta_server *s, uint64_t age_ms)
+{
+    uint64_t last = s->tso.last, most = s->time.witnessed_ts + ts_of(CLOCK_AGREEMENT_US);
+    return clock_log_aged(log_in(&s->fsm.map), last < most ? last : most, age_ms);
+}
+
+int64_t timekeeper_time_ms(const struct meta_fsm *fsm, uint64_t ts)
+{
+    return clock_log_time(log_in(&fsm->map), ts);
+}

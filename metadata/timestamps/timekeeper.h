@@ -1,0 +1,59 @@
+/*
+ * The cluster's time on the metadata leader (docs/internals/witnesses.md#time). It runs on the leader's
+ * monotonic clock, and follows the majority of the wall clocks that the heartbeats report.
+ *
+ *  W1  A step is in the clock log before a timestamp or a reply shows it.
+ *  W2  The witnessed time never jumps ahead, unless a step has lasted or was confirmed.
+ *  W3  The time never falls below the witnessed time, with the same two exceptions. Rows that got their
+ *      time from a clock that is behind would otherwise expire as soon as it is corrected.
+ *  W4  Timestamps advance with the monotonic clock, except for the seconds of a predecessor's window.
+ *
+ * Thread rule: the node's loop 0.
+ */
+#ifndef METADATA_TIMEKEEPER_H
+#define METADATA_TIMEKEEPER_H
+
+#include "base/fiber.h"
+#include "sherd/v1/metadata.pb-c.h"
+
+struct arena;
+struct meta_batch;
+struct meta_fsm;
+struct meta_node_seen;
+struct meta_server;
+
+struct timekeeper {
+    int64_t offset_us;     /* of the time from the monotonic clock */
+    uint64_t witnessed_ts; /* the timestamp of the last agreement */
+    uint64_t agreed_ns;    /* its monotonic time; 0: this leader has had none */
+    uint64_t looked_ns;
+    uint64_t behind_since; /* the timestamp since which the majority is held off by W3; or 0 */
+    int64_t behind_us;     /* by how much */
+    bool is_started;       /* Until then the oracle opens no window. */
+    bool is_stepping;
+};
+
+struct
+    clock_vote { /* A node's wall clock is between these offsets from the leader's monotonic clock. */
+    int64_t least_us, most_us;
+    enum : uint8_t { VOTE_NONE, VOTE_GIVEN, VOTE_ABSTAINS } state;
+};
+
+/* In the turn in which the server becomes the leader. It is started at once unless that takes a step. */
+void timekeeper_lead(struct meta_server *s);
+/* Logs that step. The caller checks `is_started` afterwards. */
+struct status *timekeeper_start(struct fiber *f, struct meta_server *s) STATUS_MUST_CHECK;
+
+void timekeeper_take(struct meta_server *s, struct meta_node_seen *seen,
+                     const Sherd__V1__ClockReading *reading);
+/* Compares the time with the votes, and may log a step. */
+struct status *timekeeper_look(struct fiber *f, struct meta_server *s) STATUS_MUST_CHECK;
+Sherd__V1__ClusterTime *timekeeper_tell(struct meta_server *s, struct arena *a);
+
+/* The newest timestamp that has been handed out and is surely so old, or 0. */
+uint64_t timekeeper_aged(struct meta_server *s, uint64_t age_ms);
+int64_t timekeeper_time_ms(const struct meta_fsm *fsm, uint64_t ts);
+/* Moves the oracle's limit beyond all timestamps that a lost majority may have handed out. */
+void timekeeper_rescue(struct meta_batch *b, uint64_t last_known, int64_t wall_ms);
+
+#endif

@@ -1,0 +1,174 @@
+#!/usr/bin/python3
+"""docs/operating/production.md#clocks: nothing expires on the word of wrong clocks, and correcting them ends every effect."""
+import contextlib
+import re
+import sys
+
+import psycopg2
+
+from cluster import query
+from server import expect_text, run_cases
+from servers import Servers
+from waiting import await_that, expect
+from wall_clocks import ahead_s, await_time, confirm, give_clock, set_clock
+
+PATIENCE_S = 60
+WEEK, YEAR = 7 * 86400, 365 * 86400
+KEPT = """SELECT (SELECT count(*) FROM visit), (SELECT count(*) FROM pg_database WHERE datname = 'work'),
+                 (SELECT count(*) FROM sherd_backups WHERE to_ts <= %s), (SELECT wal_status FROM pg_replication_slots)"""
+
+
+class Site:
+    """A cluster with one of each thing that expires within a week."""
+
+    def __init__(self, stack, nodes, values=None):
+        self.n = stack.enter_context(Servers(nodes, values, start=False))
+        for server in self.n.values():
+            give_clock(server)
+            server.values["backup.directories"] = f"[{self.n[1].dir}]"
+        self.n.start(*self.n)
+        self.db = self.n.connect()
+        for sql in ("CREATE DATABASE work TEMPLATE template1 EXPIRES '2 days'", "ALTER SYSTEM SET sherd.max_slot_lag = '1d'",
+                    "CREATE TABLE visit (seen timestamptz) WITH (ttl_column = seen, ttl_expire_after = '1 day', ttl_job_cron = '1 second')",
+                    "CREATE TABLE tick (at timestamptz); CREATE TABLE t (id int PRIMARY KEY); CREATE EXTENSION pg_cron",
+                    "SELECT cron.schedule('1 second', 'INSERT INTO tick VALUES (now())')",
+                    "SELECT pg_create_logical_replication_slot('s', 'test_decoding')",
+                    "INSERT INTO visit SELECT now() FROM generate_series(1, 100)",
+                    f"CREATE ARCHIVE a TO 'file://{self.n[1].dir}/a' WITH (keep = '1d')"):
+            query(self.db, sql)
+        self.first = self.one("SELECT min(to_ts) FROM sherd_backups")
+        self.kept = self.left()
+
+    def one(self, sql, *values):
+        return query(self.db, sql, values or None)[0][0]
+
+    def left(self):
+        return query(self.db, KEPT, (self.first,))[0]
+
+    def set_clocks(self, seconds):
+        for server in self.n.values():
+            set_clock(server, seconds)
+
+    def await_status(self, text, code):
+        def status():
+            return self.n.sherd("status --check")[0], self.n.sherd("status")[1]
+        await_that(lambda: (s := status())[0] == code and text in s[1], status, PATIENCE_S, interval=0.3)
+
+    def await_jobs(self):
+        """The job of pg_cron and the TTL both run."""
+        query(self.db, "DELETE FROM tick; INSERT INTO visit VALUES ('2000-01-01')")
+        await_that(lambda: self.one("SELECT EXISTS (TABLE tick) AND NOT EXISTS (SELECT FROM visit WHERE seen < '2001-01-01')"),
+                   "the jobs run", PATIENCE_S)
+
+    def expect_all_kept(self):
+        query(self.db, "BACKUP a FULL")
+        query(self.db, "BACKUP a FULL")
+        expect(self.left() == self.kept and self.kept[:2] == (100, 1), f"{self.left()} are left of {self.kept}")
+
+    def refusal(self, sql):
+        try:
+            query(self.db, sql)
+        except psycopg2.Error as e:
+            query(self.db, "ROLLBACK")
+            expect(e.pgcode == "55000", e)
+            return str(e)
+        return expect(False, f"{sql} is accepted")
+
+
+def the_leaders_clock_is_ahead(stack):
+    s = Site(stack, 3)
+    leader = int(re.search(r"metadata leader: node (\d)", s.n.sherd("status")[1])[1])
+    set_clock(s.n[leader], YEAR)
+    s.await_status(f"the clock of node {leader} is {YEAR} s ahead", 1)
+    s.db = s.n.connect(leader)
+    s.await_jobs()
+    s.expect_all_kept()
+    expect(abs(ahead_s(s.db)) < 2, ahead_s(s.db))
+    expect(s.one("SELECT abs((sherd_snapshot() >> 20) / 1000 - extract(epoch FROM now())) < 10"), "the timestamps have jumped")
+    set_clock(s.n[leader], 0)
+    s.await_status("", 0)
+
+
+def all_clocks_jump_and_are_corrected(stack):
+    s = Site(stack, 1, {"storage.gc_ttl": "2s"})
+    query(s.db, "INSERT INTO t VALUES (1)")
+    before = s.one("SELECT now()::text")
+    s.set_clocks(YEAR)
+    await_time(s.db, YEAR)
+    s.await_status("the clocks have jumped ahead", 1)
+    during = s.one("SELECT (now() - %s * interval '1 s')::text", YEAR)
+    s.expect_all_kept()
+    expect(s.one("SELECT count(*) FROM tick WHERE at > now() - interval '1 day'") == 0, "a job has run by the wrong time")
+    s.set_clocks(0)
+    await_time(s.db, 0)
+    s.await_status("", 0)
+    s.await_jobs()
+    query(s.db, "INSERT INTO t VALUES (2)")
+    after = s.one("SELECT now()::text")
+    await_that(lambda: s.one("SET sherd.read_staleness = '1s'; SELECT count(*) FROM t") == 2, "stale reads advance", 10)
+    query(s.db, "RESET sherd.read_staleness; DELETE FROM t")
+    confirm(s.n[1].ports["grpc"])  # The two steps cancel each other.
+    s.expect_all_kept()
+    expect(s.one("SELECT max(to_time) BETWEEN %s AND now() + interval '5 s' FROM sherd_backups", after), "the backups show another time")
+    for rows, at in (1, before), (2, after):
+        query(s.db, f"RESTORE TABLE t AS t{rows} FROM a AT '{at}'")
+        expect(s.one(f"SELECT count(*) FROM t{rows}") == rows, f"the restore at {at} is of another moment")
+    expect_text(s.refusal(f"RESTORE TABLE t AS t3 FROM a AT '{during}'"), "ambiguous", "jumped over")
+
+    def is_collected():
+        del s.db.notices[:]
+        query(s.db, "VACUUM VERBOSE t")
+        return "cannot be removed yet" not in "".join(s.db.notices)
+    await_that(is_collected, lambda: f"old versions are collected: {s.db.notices}", PATIENCE_S, interval=0.5)
+
+
+def a_start_comes_a_week_later(stack):
+    s = Site(stack, 1)
+    expect(s.n[1].stop() == 0, s.n[1].text())
+    s.set_clocks(WEEK)
+    s.n.start(1)
+    s.db = s.n.connect()
+    expect(abs(ahead_s(s.db) - WEEK) < 2, ahead_s(s.db))
+    await_that(lambda: "no second witness" in s.n.sherd("status")[1], "the status tells", PATIENCE_S, interval=0.3)
+    await_that(lambda: s.one("SELECT count(*) > 1 FROM tick WHERE at > now() - interval '1 day'"), "pg_cron goes on", PATIENCE_S)
+    s.expect_all_kept()
+    confirm(s.n[1].ports["grpc"])
+
+    def is_all_gone():
+        query(s.db, "BACKUP a")
+        return s.left() == (0, 0, 0, "lost")
+    await_that(is_all_gone, s.left, PATIENCE_S, interval=0.5)
+
+
+def a_jump_that_lasts_needs_no_operator(stack):
+    s = Site(stack, 1)
+    s.set_clocks(6)
+    s.await_status("the clocks have jumped ahead", 1)
+    s.await_jobs()
+    s.await_status("", 0)
+
+
+def all_clocks_are_set_back(stack):
+    """Rows that took their time from such clocks would expire when the clocks are corrected."""
+    s = Site(stack, 1)
+    before = s.one("SELECT (now() - interval '1 min')::text")
+    s.set_clocks(-3600)
+    s.await_status("the clock of node 1 is 3600 s behind", 1)
+    expect(abs(ahead_s(s.db)) < 2, ahead_s(s.db))
+    confirm(s.n[1].ports["grpc"])
+    await_time(s.db, -3600)
+    s.await_jobs()
+    s.await_status("", 0)
+    expect_text(s.refusal(f"BEGIN; SET LOCAL sherd.as_of = '{before}'; TABLE t"), "more than once", "Give a timestamp")
+    query(s.db, "BEGIN; SET LOCAL sherd.as_of = '-100ms'; TABLE t; COMMIT")
+
+
+def run(case):
+    with contextlib.ExitStack() as stack:
+        case(stack)
+
+
+if __name__ == "__main__":
+    CASES = (the_leaders_clock_is_ahead, all_clocks_jump_and_are_corrected, a_start_comes_a_week_later, a_jump_that_lasts_needs_no_operator,
+             all_clocks_are_set_back)
+    sys.exit(run_cases([(c.__name__, lambda c=c: run(c)) for c in CASES if c.__name__ in sys.argv or len(sys.argv) == 1]))
