@@ -101,10 +101,12 @@ static struct status *put_step(struct meta_batch *b, void *ctx)
         return meta_not_leader(s);
     }
     int64_t new_us = monotonic_us(s) + x->offset_us;
-    uint64_t present = max_u64(s->tso.last + 1, ts_of(time_us(s) + lead_us(s)));
-    struct clock_step step = {.from = x->kind == STEP_FROM_UNKNOWN ? 0 : s->time.witnessed_ts,
+    uint64_t now_ts = ts_of(time_us(s) + lead_us(s)), present = max_u64(s->tso.last + 1, now_ts);
+    bool is_witnessed = us_of(now_ts) < us_of(s->time.witnessed_ts) + CLOCK_AGREEMENT_US;
+    struct clock_step step = {.from = is_witnessed ? now_ts : s->time.witnessed_ts,
                               .to = max_u64(ts_of(us_of(present) + MS_US), ts_of(new_us)),
                               .kind = x->kind};
+    step.from = x->kind == STEP_FROM_UNKNOWN ? 0 : step.from;
     step.lead_ms = tso_wall_ms(step.to) - (new_us / MS_US);
     struct clock_doubt doubt = doubt_of(s);
     int64_t doubt_us = x->kind == STEP_FROM_UNKNOWN ? 0 : new_us - witnessed_us(s);

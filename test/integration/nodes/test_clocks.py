@@ -109,7 +109,8 @@ def all_clocks_jump_and_are_corrected(stack):
     query(s.db, "RESET sherd.read_staleness; DELETE FROM t")
     confirm(s.n[1].ports["grpc"])  # The two steps cancel each other.
     s.expect_all_kept()
-    expect(s.one("SELECT max(to_time) BETWEEN %s AND now() + interval '5 s' FROM sherd_backups", after), "the backups show another time")
+    expect(s.one("SELECT to_time BETWEEN %s AND now() + interval '5 s' FROM sherd_backups ORDER BY to_ts DESC", after),
+           "the last backup shows another time")
     for rows, at in (1, before), (2, after):
         query(s.db, f"RESTORE TABLE t AS t{rows} FROM a AT '{at}'")
         expect(s.one(f"SELECT count(*) FROM t{rows}") == rows, f"the restore at {at} is of another moment")
@@ -136,7 +137,7 @@ def a_start_comes_a_week_later(stack):
 
     def is_all_gone():
         query(s.db, "BACKUP a")
-        return s.left() == (0, 0, 0, "lost")
+        return s.left()[:3] == (0, 0, 0)  # A slot has some more minutes after a start.
     await_that(is_all_gone, s.left, PATIENCE_S, interval=0.5)
 
 

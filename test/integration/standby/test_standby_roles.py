@@ -488,11 +488,12 @@ def fast_clock(stack):
 
 
 def slow_clock(stack):
-    """After the switchover the timestamps stand still, but the delay passes and the lag grows."""
+    """After the switchover the timestamps are ahead of the clock, but advance. The delay passes and the lag grows."""
     a, b = pair_with_clock(stack, -3600, "--delay", "1s")
     await_that(lambda: b.status()["lag"] > "00:00:00", "the standby has a lag", PATIENCE_S)
-    expect_text(b.standby("switchover"), "stand still")
+    b.standby("switchover")
     b.sql("DELETE FROM t")
+    await_that(lambda: b.sql("SET sherd.read_staleness = '1s'; SELECT count(*) FROM t") == [(0,)], "stale reads advance", PATIENCE_S)
     a.catch_up(b)
     a.kill()
     await_that(lambda: b.status()["lag"] > "00:00:06", "the primary sees the lag", PATIENCE_S)
