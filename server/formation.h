@@ -27,6 +27,9 @@
 void formation_serve(struct grpc_front *front, struct identity *id, const struct config *c,
                      uint64_t process, bool is_rejoining);
 
+/* Whether the node has no peers, and its cluster's id is not the one with which it has formed it. */
+bool formation_may_be_salvaged(const struct identity *id);
+
 /* Fills id->cluster_id, node_id, formed; saves it. Parks until every initial node has answered.
  * INVALID when the directory belongs to another cluster or node, or has lost its data. */
 struct status *formation_form(struct fiber *f, struct loop *l, const struct config *c,

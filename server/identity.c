@@ -27,6 +27,7 @@
 #include "base/scoped.h"
 #include "base/store/mirror.h"
 #include "base/version.h"
+#include "store_folders.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -89,8 +90,18 @@ static uint64_t generation_of(struct slice content)
                : 1;
 }
 
+static uint64_t nonce_of(struct slice content)
+{
+    SCOPED_ARENA(a);
+    const char *line =
+        strstr(arena_strndup(a, (const char *)content.data, content.len), "\nnonce ");
+    uint64_t nonce = 0;
+    return line != NULL && sscanf(line, " nonce %" SCNx64, &nonce) == 1 ? nonce : 0;
+}
+
 /* A process has one data directory. */
-static struct small_file file = {.name = "identity", .generation_of = generation_of};
+static struct small_file file = {
+    .name = "identity", .generation_of = generation_of, .owner_of = nonce_of};
 static _Atomic uint64_t last_generation;
 
 static struct status *damaged(const char *path, const char *state)
@@ -230,6 +241,7 @@ struct status *identity_load(const char *data_dir, uint64_t nonce, struct identi
     SCOPED_BUF(text);
     bool exists = false;
     TRY(make_dirs(data_dir));
+    TRY(store_folders_check_mounts(data_dir));
     TRY(small_file_open(&file, data_dir, &text, &exists));
     last_generation = max_u64(generation_of(buf_slice(&text)), 1);
     if (!exists) {

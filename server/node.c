@@ -316,6 +316,7 @@ struct status *node_open_stores(struct node *n)
 {
     const struct config *c = n->config;
     SCOPED_ARENA(a);
+    TRY(store_labels_check(c->data_dir, store_owner_of(&n->identity)));
     TRY(encryption_open(c->data_dir, c->key_file));
     /* Opening a store rewrites it, so all must have passed before any file changes, even the ballast. */
     TRY(node_stores_inspect(n));
@@ -343,6 +344,9 @@ struct status *node_open_stores(struct node *n)
     }
     if (st == NULL) {
         st = node_stores_open_state(n, 0, &state_options, &n->state);
+    }
+    if (st == NULL) {
+        st = store_labels_check_metadata(c->data_dir, &n->identity, n->state);
     }
     if (st == NULL) {
         size_t cache_mb = c->cache_mb != 0 ? c->cache_mb : CONFIG_CACHE_MB;
@@ -635,7 +639,7 @@ struct status *node_start(struct fiber *f, struct node *n)
     space_allow_waits(true);
     TRY(node_encryption_start(n));
     if (disk_sync_is_on()) {
-        disk_watch_start(c->data_dir, c->election_ms);
+        node_disk_watch(n);
     }
     start_audit(n); /* the stores keep a twin out */
     TRY(start_listening(n));
@@ -647,6 +651,7 @@ struct status *node_start(struct fiber *f, struct node *n)
         TRY(formation_join(f, n->loop, c, &n->identity));
         start_audit(n);
     }
+    TRY(node_stores_claim(n));
     start_calls(n);
     struct node_shards_platform stores = node_stores_platform(n);
     node_loops_init(f, &n->loops, n->rpc, node_shards_loops_needed(&stores, c->loops),

@@ -17,6 +17,7 @@
 #include "replication/group.h"
 #include "router/router.h"
 #include "shard/server.h"
+#include "store_labels.h"
 
 #define NODE_HOT_EVERY 32 /* of so many short ranges that are read from LevelDB, one is kept */
 
@@ -31,6 +32,7 @@ struct node {
     const char *loss;            /* why the former process has found that it must rejoin; or NULL */
     bool has_rejoined;           /* node_start() has done only that, and a restart has to follow. */
     struct identity identity;
+    struct store_owner owner; /* from the identity, once it is complete; for any thread */
     struct store *log, *state;
     struct grpc_front *front;
     struct grpc_front *sdk_front; /* serves Sql alone; or NULL */

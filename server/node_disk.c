@@ -3,9 +3,18 @@
 
 #include "base/disk/budget.h"
 #include "base/disk/watch.h"
+#include "base/scoped.h"
 #include "node_encryption.h"
+#include "store_folders.h"
 
 #include <sys/statvfs.h>
+
+void node_disk_watch(const struct node *n)
+{
+    SCOPED_ARENA(a);
+    const char *dir = n->config->data_dir, *log = store_folder_path(a, dir, 0);
+    disk_watch_start(store_folder_is_fixed(log) ? log : dir, n->config->election_ms);
+}
 
 Sherd__V1__DiskStatus *node_disk_report(const struct node *n, struct arena *a)
 {

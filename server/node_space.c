@@ -6,8 +6,10 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/order.h"
+#include "base/scoped.h"
 #include "base/store/all.h"
 #include "node_stores.h"
+#include "store_folders.h"
 
 #include <inttypes.h>
 #include <sys/stat.h>
@@ -42,11 +44,28 @@ struct space_keeper {
 
 /* ---- sizes ---- */
 
+/* The data directory, and then each folder in it that may lie on a disk of its own. NULL: it does not. */
+static const char *disk_path(const struct node *n, struct arena *a, unsigned i)
+{
+    const char *dir = n->config->data_dir;
+    const char *path = i == 0 ? dir : store_folder_path(a, dir, i - 1);
+    return i == 0 || store_folder_is_fixed(path) ? path : NULL;
+}
+
+/* Of the smallest file system. */
 static uint64_t disk_bytes(const struct node *n)
 {
-    struct statvfs fs;
-    bool is_known = statvfs(n->config->data_dir, &fs) == 0 && fs.f_blocks != 0;
-    return is_known ? (uint64_t)fs.f_blocks * fs.f_frsize : UINT64_MAX;
+    SCOPED_ARENA(a);
+    uint64_t bytes = UINT64_MAX;
+    for (unsigned i = 0; i <= MOUNTABLE_FOLDERS_MAX; i++) {
+        const char *path = disk_path(n, a, i);
+        struct statvfs fs;
+        if (path != NULL && statvfs(path, &fs) == 0 && fs.f_blocks != 0 &&
+            (uint64_t)fs.f_blocks * fs.f_frsize < bytes) {
+            bytes = (uint64_t)fs.f_blocks * fs.f_frsize;
+        }
+    }
+    return bytes;
 }
 
 static void shrink(size_t *io_bytes, double factor)
@@ -67,6 +86,13 @@ void node_space_open(struct node *n)
     }
     space_open(c->data_dir, c->reserve_mb == UINT32_MAX ? SPACE_DEFAULT_RESERVE
                                                         : (uint64_t)c->reserve_mb << MB_BITS);
+    SCOPED_ARENA(a);
+    for (unsigned i = 1; i <= MOUNTABLE_FOLDERS_MAX; i++) {
+        const char *path = disk_path(n, a, i);
+        if (path != NULL) {
+            space_add_folder(path);
+        }
+    }
 }
 
 uint64_t node_space_checkpoint_bytes(const struct node *n)
@@ -174,7 +200,13 @@ static void check_volume(const char *data_dir)
 
 void node_space_start(struct node *n)
 {
-    check_volume(n->config->data_dir);
+    SCOPED_ARENA(a);
+    for (unsigned i = 0; i <= MOUNTABLE_FOLDERS_MAX; i++) {
+        const char *path = disk_path(n, a, i);
+        if (path != NULL) {
+            check_volume(path);
+        }
+    }
     struct space_keeper *s = n->space = MEM_NEW(struct space_keeper);
     s->node = n;
     s->worker = worker_create(n->loop, "space");

@@ -18,6 +18,7 @@
 #include "set_aside.h"
 #include "shard/column_cache.h"
 #include "start_decision.h"
+#include "store_folders.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -75,8 +76,8 @@ struct status *node_stores_sync_directory(const char *path)
 static bool has_store(void *ctx, unsigned index)
 {
     SCOPED_ARENA(a);
-    return access(store_path(ctx, a, index), F_OK) == 0 ||
-           access(mirror_path(ctx, a, node_stores_name(a, index)), F_OK) == 0;
+    return store_folder_has_store(store_path(ctx, a, index)) ||
+           store_folder_has_store(mirror_path(ctx, a, node_stores_name(a, index)));
 }
 
 static int remove_entry(const char *path, const struct stat *info, int kind, struct FTW *walk)
@@ -94,29 +95,14 @@ struct status *node_stores_remove_directory(const char *path)
     return is_gone || errno == ENOENT ? NULL : file_error("remove", path);
 }
 
-/* It is renamed first, since a start would refuse a store of which some files are missing. */
-static struct status *remove_whole(const char *parent, const char *name)
-{
-    SCOPED_ARENA(a);
-    const char *path = arena_printf(a, "%s/%s", parent, name);
-    /* The name is its own, because the loops remove their stores side by side. */
-    const char *unused = arena_printf(a, "%s/state.unused.%s", parent, name);
-    TRY(node_stores_remove_directory(unused));
-    if (rename(path, unused) != 0) {
-        return errno == ENOENT ? NULL : file_error("rename", path);
-    }
-    TRY(node_stores_sync_directory(parent));
-    return node_stores_remove_directory(unused);
-}
-
 /* A start rebuilds a missing mirror, so that goes first. */
 static struct status *remove_store(void *ctx, unsigned index)
 {
     const struct node *n = ctx;
     SCOPED_ARENA(a);
-    TRY(remove_whole(arena_printf(a, "%s/" MIRROR_FOLDER, n->config->data_dir),
-                     node_stores_name(a, index)));
-    return remove_whole(n->config->data_dir, node_stores_name(a, index));
+    TRY(store_folder_remove(arena_printf(a, "%s/" MIRROR_FOLDER, n->config->data_dir),
+                            node_stores_name(a, index)));
+    return store_folder_remove(n->config->data_dir, node_stores_name(a, index));
 }
 
 /* ---- damage ---- */
@@ -192,6 +178,7 @@ struct status *node_stores_inspect(struct node *n)
     bool is_member = n->identity.is_member;
     note_identity(n, &n->identity);
     SCOPED_ARENA(a);
+    TRY(store_labels_check_pairs(n->config->data_dir));
     struct store_options log = {.synced = true, .must_exist = is_member};
     node_stores_allow_repairs(n, a, "raft", &log);
     TRY(store_inspect(arena_printf(a, "%s/raft", n->config->data_dir), &log, NULL));
@@ -236,10 +223,13 @@ struct status *node_stores_open_state(struct node *n, unsigned index, const stru
     struct inspected_state seen = n->inspected[index];
     n->inspected[index] =
         (struct inspected_state){0}; /* The store may be closed and opened again. */
+    TRY(store_folder_finish_removal(mirror_path(n, a, folder.name)));
+    TRY(store_folder_finish_removal(folder.path));
     if (seen.overrules_mirror) {
         LOGW("server", "\"%s\" is complete, but does not match its mirror, which is made anew",
              folder.path);
-        TRY(remove_whole(arena_printf(a, "%s/" MIRROR_FOLDER, folder.data_dir), folder.name));
+        TRY(store_folder_remove(arena_printf(a, "%s/" MIRROR_FOLDER, folder.data_dir),
+                                folder.name));
     }
     struct state_store_start start = {.log = n->log,
                                       .index = index,
@@ -251,6 +241,13 @@ struct status *node_stores_open_state(struct node *n, unsigned index, const stru
                                       .replace = replace_folder,
                                       .ctx = &folder};
     return status_wrap(start_open_state(&start, out), "\"%s\"", folder.path);
+}
+
+struct status *node_stores_claim(struct node *n)
+{
+    n->owner = store_owner_of(&n->identity);
+    TRY(store_labels_write_all(n->config->data_dir, n->owner));
+    return store_folders_note_mounts(n->config->data_dir);
 }
 
 struct status *node_scrub_small_files(struct node *n)
@@ -266,7 +263,9 @@ struct status *node_stores_begin_mirrors(struct node *n, const struct identity *
         return NULL;
     }
     TRY(node_scrub_small_files(n));
-    return stores_begin_mirrors(n->config->data_dir);
+    TRY(stores_begin_mirrors(n->config->data_dir));
+    TRY(store_labels_check(n->config->data_dir, n->owner));
+    return store_labels_write_all(n->config->data_dir, n->owner);
 }
 
 /* ---- opening ---- */
@@ -286,11 +285,16 @@ static struct status *open_store(void *ctx, unsigned index, bool must_exist, str
                               .must_exist = must_exist};
     node_stores_allow_repairs(n, a, node_stores_name(a, index), &o);
     struct store *store = NULL;
+    /* A disk may have been mounted there since the start. */
+    TRY(store_labels_check(c->data_dir, n->owner));
     TRY(node_stores_open_state(n, index, &o, &store));
     /* The log is about to rely on this directory, so its name must survive a power cut. */
     struct status *st = must_exist ? NULL : node_stores_sync_directory(c->data_dir);
     if (st == NULL && o.mirror == NULL && has_mirrors(n)) { /* They have begun meanwhile. */
         st = store_begin_mirror(store, c->data_dir);
+    }
+    if (st == NULL) {
+        st = store_labels_write(c->data_dir, node_stores_name(a, index), n->owner);
     }
     if (st != NULL) {
         store_close(store);

@@ -35,6 +35,8 @@ struct status *node_stores_inspect_state(const char *path, const struct store_op
 /* After the log store. Replaces a store that is lost or old by an empty one, if peers can fill that. */
 struct status *node_stores_open_state(struct node *n, unsigned index, const struct store_options *o,
                                       struct store **out) STATUS_MUST_CHECK;
+/* When the identity has its cluster and node: labels the stores, and notes their mounts. */
+struct status *node_stores_claim(struct node *n) STATUS_MUST_CHECK;
 /* Completes the options of the store in that folder with the repairs that the cluster version allows. */
 void node_stores_allow_repairs(const struct node *n, struct arena *a, const char *name,
                                struct store_options *o);

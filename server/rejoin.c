@@ -234,6 +234,7 @@ static struct status *begin_anew(struct node *n, uint64_t node_id, const Sherd__
     }
     struct identity *id = &n->identity;
     const char *dir = n->config->data_dir;
+    TRY(store_labels_check(dir, (struct store_owner){r->cluster_id, node_id, 0}));
     TRY(set_aside_stores(dir));
     id->node_id = node_id;
     id->cluster_id = r->cluster_id;

@@ -108,8 +108,8 @@ static struct status *open_state(struct salvage *x, unsigned index)
 {
     const char *name = node_stores_name(x->arena, index);
     struct store_options o = options_of(x, name, false);
-    if (index > 0 && access(path_of(x, name), F_OK) != 0 &&
-        (o.mirror == NULL || access(o.mirror, F_OK) != 0)) {
+    if (index > 0 && !store_folder_has_store(path_of(x, name)) &&
+        (o.mirror == NULL || !store_folder_has_store(o.mirror))) {
         return NULL;
     }
     /* Opening the store repeats any error. */
@@ -400,6 +400,15 @@ static struct status *verify(struct salvage *x, unsigned index)
     return NULL;
 }
 
+/* Stores that were set aside may be from a former directory of the node. */
+static struct status *check_labels(const struct salvage *x)
+{
+    const char *original = x->node->config->data_dir;
+    struct store_owner owner = store_owner_of(&x->node->identity);
+    owner.nonce = identity_exists(original) ? owner.nonce : 0;
+    return store_labels_check(original, owner);
+}
+
 static struct status *repair_copy(struct fiber *f, struct salvage *x)
 {
     struct node *n = x->node;
@@ -413,10 +422,13 @@ static struct status *repair_copy(struct fiber *f, struct salvage *x)
         return status_new(INVALID, "data directory \"%s\" belongs to no cluster",
                           n->config->data_dir);
     }
+    TRY(check_labels(x));
     TRY(encryption_open(x->dir, n->config->key_file));
+    TRY(store_labels_check_pairs(n->config->data_dir));
     for (unsigned i = 0; i < LOOPS_MAX; i++) {
         TRY(open_state(x, i));
     }
+    TRY(store_labels_check_metadata(n->config->data_dir, &n->identity, x->states[0]));
     struct status *st = salvage_read_catalog(x->states[0], x->arena, &x->catalog);
     if (st != NULL) {
         return cannot_salvage(st);
@@ -440,6 +452,7 @@ static struct status *repair_copy(struct fiber *f, struct salvage *x)
         buf_printf(&x->report, "  all that only the other nodes had\n");
     }
     n->identity.peer_count = 0;
+    TRY(store_labels_write_all(x->dir, store_owner_of(&n->identity)));
     return identity_save(x->dir, &n->identity);
 }
 
@@ -481,6 +494,7 @@ static void print_report(const struct salvage *x, const char *into)
 
 static struct status *make_copy(struct fiber *f, struct salvage *x, const char *into)
 {
+    TRY(store_folders_check_mounts(x->node->config->data_dir));
     TRY(salvage_copy(x->node->config->data_dir, x->dir));
     struct status *st = repair_copy(f, x);
     close_stores(x);

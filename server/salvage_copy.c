@@ -78,7 +78,7 @@ static struct status *copy_file(const char *from, const char *to, uint64_t size)
 static bool is_needed(const char *name, bool is_folder)
 {
     if (!is_folder) {
-        return strcmp(name, "ballast") != 0;
+        return strcmp(name, "ballast") != 0 && strcmp(name, MOUNTS_FILE) != 0;
     }
     return strcmp(name, "raft") == 0 || strcmp(name, MIRROR_FOLDER) == 0 ||
            strcmp(name, "state") == 0 ||
@@ -106,10 +106,13 @@ static struct status *copy_folder(const char *from, const char *to, int depth)
         const char *source = arena_printf(a, "%s/%s", from, e->d_name);
         const char *target = arena_printf(a, "%s/%s", to, e->d_name);
         struct stat info = {0};
+        if (!store_folder_owns(e->d_name)) {
+            continue;
+        }
         if (stat(source, &info) != 0) {
             return file_error("read", source);
         }
-        if (e->d_name[0] == '.' || (depth == 0 && !is_needed(e->d_name, S_ISDIR(info.st_mode)))) {
+        if (depth == 0 && !is_needed(e->d_name, S_ISDIR(info.st_mode))) {
             continue;
         }
         if (S_ISREG(info.st_mode)) {

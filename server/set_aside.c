@@ -17,12 +17,11 @@
 #include <fnmatch.h>
 #include <ftw.h>
 #include <inttypes.h>
+#include <libgen.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
-
-#define NEW_STORE "store.new"
 
 enum { LOOK_MS = 2000, AFTER_DAMAGE_MS = 5000, VOTERS_MIN = 3, OPEN_FOLDERS_MAX = 6 };
 enum { BYTES_A_MS_OF_REST = 10000 }; /* A larger scrub is repeated less often. */
@@ -42,50 +41,91 @@ static struct status *make_folder(const char *parent, const char *path)
     return node_stores_sync_directory(parent);
 }
 
-/* `name` is relative to both folders, and may be absent. */
-static struct status *move(const char *from, const char *to, const char *name)
-{
-    SCOPED_ARENA(a);
-    const char *path = arena_printf(a, "%s/%s", from, name);
-    struct stat info = {0};
-    if (lstat(path, &info) != 0 && errno == ENOENT) {
-        return NULL;
-    }
-    if (S_ISLNK(info.st_mode)) { /* Its successor would lie on another disk. */
-        return status_hint(
-            status_new(IO, "\"%s\" is a symbolic link, so it cannot be replaced", path),
-            "Mount its disk. If that is lost, remove the link.");
-    }
-    if (rename(path, arena_printf(a, "%s/%s", to, name)) != 0) {
-        return file_error("set aside", path);
-    }
-    TRY(node_stores_sync_directory(to));
-    return node_stores_sync_directory(from);
-}
+/* Where one replacement puts the old stores. */
+struct aside {
+    const char *data_dir, *time, *folder;
+};
 
-static struct status *make_new_folder(const char *data_dir, struct arena *a, const char **out)
+static struct status *make_new_folder(const char *data_dir, struct arena *a, struct aside *out)
 {
     const char *all = arena_printf(a, "%s/" SET_ASIDE_FOLDER, data_dir);
-    *out = arena_printf(a, "%s/%" PRIu64, all, clock_ns(CLOCK_REALTIME) / 1000000);
+    out->data_dir = data_dir;
+    out->time = arena_printf(a, "%" PRIu64, clock_ns(CLOCK_REALTIME) / 1000000);
+    out->folder = arena_printf(a, "%s/%s", all, out->time);
     TRY(make_folder(data_dir, all));
-    TRY(make_folder(all, *out));
-    return make_folder(*out, arena_printf(a, "%s/" MIRROR_FOLDER, *out));
+    TRY(make_folder(all, out->folder));
+    return make_folder(out->folder, arena_printf(a, "%s/" MIRROR_FOLDER, out->folder));
+}
+
+/* The link is relative, so that it survives a move of the data directory. */
+static struct status *move_in_place(const struct aside *x, const char *name)
+{
+    SCOPED_ARENA(a);
+    const char *path = arena_printf(a, "%s/%s", x->data_dir, name);
+    const char *all = arena_printf(a, "%s/" SET_ASIDE_FOLDER, path);
+    const char *to = arena_printf(a, "%s/%s", all, x->time);
+    const char *link = arena_printf(a, "%s/%s", x->folder, name);
+    const char *target = arena_printf(a, "%s../../%s/" SET_ASIDE_FOLDER "/%s",
+                                      strchr(name, '/') != NULL ? "../" : "", name, x->time);
+    TRY(store_folder_finish_removal(path));
+    if (!store_folder_has_store(path)) {
+        return NULL;
+    }
+    TRY(make_folder(path, all));
+    TRY(make_folder(all, to));
+    if (symlink(target, link) != 0) {
+        return file_error("create", link);
+    }
+    TRY(node_stores_sync_directory(dirname(arena_strdup(a, link))));
+    return store_folder_move_out(path, to);
+}
+
+/* `name` is relative to the data directory, and may be absent. */
+static struct status *move(const struct aside *x, const char *name)
+{
+    SCOPED_ARENA(a);
+    char *path = arena_printf(a, "%s/%s", x->data_dir, name);
+    char *to = arena_printf(a, "%s/%s", x->folder, name);
+    if (store_folder_is_fixed(path)) {
+        return move_in_place(x, name);
+    }
+    if (rename(path, to) != 0) {
+        return errno == ENOENT  ? NULL
+               : errno == EXDEV ? move_in_place(x, name)
+                                : file_error("set aside", path);
+    }
+    TRY(node_stores_sync_directory(dirname(to)));
+    return node_stores_sync_directory(dirname(path));
 }
 
 /* A start would rebuild a store from its mirror, so that goes first. */
-static struct status *move_store(const char *data_dir, const char *folder, const char *name)
+static struct status *move_store(const struct aside *x, const char *name)
 {
     SCOPED_ARENA(a);
-    TRY(move(arena_printf(a, "%s/" MIRROR_FOLDER, data_dir),
-             arena_printf(a, "%s/" MIRROR_FOLDER, folder), name));
-    return move(data_dir, folder, name);
+    TRY(move(x, arena_printf(a, MIRROR_FOLDER "/%s", name)));
+    return move(x, name);
+}
+
+/* Where the successor of a store is made: on the file system on which it will stay. The name is its own,
+ * because the loops replace their stores side by side. */
+static const char *successor_path(struct arena *a, const char *data_dir, const char *name)
+{
+    const char *path = arena_printf(a, "%s/%s", data_dir, name);
+    return store_folder_is_fixed(path)
+               ? arena_printf(a, "%s/" NEW_STORE_FOLDER, path)
+               : arena_printf(a, "%s/" NEW_STORE_FOLDER ".%s", data_dir, name);
 }
 
 static struct status *put_in_place(const char *data_dir, const char *path, const char *name)
 {
     SCOPED_ARENA(a);
+    const char *place = arena_printf(a, "%s/%s", data_dir, name);
     TRY(node_stores_sync_directory(data_dir));
-    if (rename(path, arena_printf(a, "%s/%s", data_dir, name)) != 0) {
+    if (access(place, F_OK) == 0) { /* The old store was set aside inside it. */
+        TRY(store_folder_move_in(path, place));
+        return node_stores_remove_directory(path);
+    }
+    if (rename(path, place) != 0) {
         return file_error("rename", path);
     }
     return node_stores_sync_directory(data_dir);
@@ -120,23 +160,21 @@ static struct status *make_hole(const char *path)
 struct status *set_aside_state(const char *data_dir, const char *name)
 {
     SCOPED_ARENA(a);
-    const char *folder = NULL;
-    /* The loops replace their stores side by side. */
-    const char *path = arena_printf(a, "%s/" NEW_STORE ".%s", data_dir, name);
+    struct aside aside = {0};
+    const char *path = successor_path(a, data_dir, name);
     TRY(make_hole(path));
-    TRY(make_new_folder(data_dir, a, &folder));
-    TRY(move_store(data_dir, folder, name));
+    TRY(make_new_folder(data_dir, a, &aside));
+    TRY(move_store(&aside, name));
     return put_in_place(data_dir, path, name);
 }
 
 struct status *set_aside_stores(const char *data_dir)
 {
     SCOPED_ARENA(a);
-    const char *folder = NULL;
-    TRY(make_new_folder(data_dir, a, &folder));
-    TRY(move_store(data_dir, folder, "raft"));
-    for (unsigned i = 0; i < LOOPS_MAX; i++) {
-        TRY(move_store(data_dir, folder, node_stores_name(a, i)));
+    struct aside aside = {0};
+    TRY(make_new_folder(data_dir, a, &aside));
+    for (unsigned i = 0; i < STORES_MAX; i++) {
+        TRY(move_store(&aside, store_folder_name(a, i)));
     }
     return NULL;
 }
@@ -145,7 +183,7 @@ struct status *set_aside_make_stores(const char *data_dir, const struct rejoin_f
                                      uint64_t wall_ms)
 {
     SCOPED_ARENA(a);
-    const char *path = arena_printf(a, "%s/" NEW_STORE, data_dir);
+    const char *path = successor_path(a, data_dir, "raft");
     struct store *store = NULL;
     TRY(store_leveldb_open(arena_printf(a, "%s/%s", data_dir, node_stores_name(a, 0)),
                            &(struct store_options){.replayed = true}, &store));
@@ -179,18 +217,33 @@ static int add_size(const char *path, const struct stat *info, int kind, struct 
     return 0;
 }
 
+/* The part in the data directory comes last, because it makes a start look for the others. */
+static const char *part_path(const struct set_aside *x, struct arena *a, unsigned i)
+{
+    return i == STORE_FOLDERS_MAX
+               ? x->path
+               : arena_printf(a, "%s/" SET_ASIDE_FOLDER,
+                              store_folder_path(a, x->node->config->data_dir, i));
+}
+
 /* A file that cannot be listed only makes the estimate smaller. */
 static void measure(void *arg)
 {
     struct set_aside *x = arg;
-    (void)nftw(x->path, add_size, OPEN_FOLDERS_MAX, FTW_PHYS);
+    SCOPED_ARENA(a);
+    for (unsigned i = 0; i <= STORE_FOLDERS_MAX; i++) {
+        (void)nftw(part_path(x, a, i), add_size, OPEN_FOLDERS_MAX, FTW_PHYS);
+    }
     x->bytes = measured_bytes;
 }
 
 static void delete_all(void *arg)
 {
     struct set_aside *x = arg;
-    x->error = node_stores_remove_directory(x->path);
+    SCOPED_ARENA(a);
+    for (unsigned i = 0; i <= STORE_FOLDERS_MAX && x->error == NULL; i++) {
+        x->error = node_stores_remove_directory(part_path(x, a, i));
+    }
 }
 
 /* The new stores will be about as large as the old ones, and a snapshot is staged beside them. */

@@ -2,14 +2,16 @@
  * The stores that a node has given up and replaced, in `set-aside/<time>/` of the data directory. They may have the
  * last copy of a key, so they are deleted only when a scrub of all nodes has found no damage. The scrub
  * runs when every group has all its replicas again, or earlier if the disk has no room for those.
+ *
+ * A store that cannot leave its file system goes to `set-aside/<time>/` inside its own folder, and the
+ * data directory gets a symbolic link to that.
  */
 #ifndef SERVER_SET_ASIDE_H
 #define SERVER_SET_ASIDE_H
 
 #include "node.h"
 #include "replication/rejoin.h"
-
-#define SET_ASIDE_FOLDER "set-aside" /* base/store/store_conversion.c knows it too. */
+#include "store_folders.h"
 
 /* Replaces one state store that cannot be opened by one in which all keys are a hole. Its replicas then
  * keep their votes and logs, and ask for snapshots (replication/damage.h). */

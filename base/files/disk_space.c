@@ -28,10 +28,18 @@ enum {
     AMPLE_INODES = 4 * RESERVE_INODES,
 };
 
+/* A file system of the stores that is not the data directory's. */
+struct other_disk {
+    struct other_disk *next;
+    dev_t device;
+    char *path;
+};
+
 static struct {
     pthread_mutex_t mutex; /* guards the fields down to `lent` */
     struct list stores;
     char *dir; /* NULL: the account is not open */
+    struct other_disk *other_disks;
     uint64_t given_reserve;
     uint64_t promised; /* to claims, and not written yet */
     uint64_t lent;     /* to claims for SPACE_FREEING, written or not */
@@ -66,7 +74,9 @@ static uint64_t less(uint64_t bytes, uint64_t taken)
 /* ---- the balance, under the mutex ---- */
 
 struct balance {
-    uint64_t free, unflushed, room;
+    uint64_t free;               /* on the file system of the ballast */
+    uint64_t least_free, usable; /* on the fullest file system: without the ballast, and with it */
+    uint64_t unflushed, room;
     uint64_t unpromised; /* the room without what has yet to come back */
     uint64_t slack, step, reserve, wanted_ballast;
     uint64_t free_inodes;
@@ -83,6 +93,20 @@ static struct balance ask_file_system(const char *path)
     if (path != NULL && statvfs(path, &fs) == 0 && fs.f_blocks != 0) {
         b.free = (uint64_t)fs.f_bavail * fs.f_frsize;
         b.free_inodes = fs.f_files != 0 && fs.f_favail < fs.f_bavail ? fs.f_favail : UINT64_MAX;
+    }
+    return b;
+}
+
+static struct balance ask_file_systems(void)
+{
+    struct balance b = ask_file_system(account.dir);
+    b.least_free = b.free;
+    b.usable = b.free + account.ballast;
+    for (const struct other_disk *d = account.other_disks; d != NULL; d = d->next) {
+        struct balance other = ask_file_system(d->path);
+        b.least_free = min_u64(b.least_free, other.free);
+        b.usable = min_u64(b.usable, other.free);
+        b.free_inodes = min_u64(b.free_inodes, other.free_inodes);
     }
     return b;
 }
@@ -104,7 +128,7 @@ static enum space_level level_of(const struct balance *b)
 
 static struct balance draw_balance(void)
 {
-    struct balance b = ask_file_system(account.dir);
+    struct balance b = ask_file_systems();
     uint64_t memtables = 0;
     uint64_t new_table = 0;
     uint64_t tables = 0;
@@ -127,9 +151,8 @@ static struct balance draw_balance(void)
     b.reserve =
         max_u64(account.given_reserve == SPACE_DEFAULT_RESERVE ? usual : account.given_reserve,
                 2 * (b.slack + b.step));
-    b.unpromised = less(b.free + account.ballast, b.unflushed + account.promised);
-    b.room =
-        less(b.free + account.ballast + account.lent + removed, b.unflushed + account.promised);
+    b.unpromised = less(b.usable, b.unflushed + account.promised);
+    b.room = less(b.usable + account.lent + removed, b.unflushed + account.promised);
     uint64_t inode_bytes = b.reserve / RESERVE_INODES;
     b.lacks_inodes = b.free_inodes < AMPLE_INODES && b.free_inodes * inode_bytes < b.room;
     if (b.lacks_inodes) {
@@ -215,7 +238,7 @@ struct space_figures space_measure(void)
     bool is_excessive = account.level < SPACE_LOW && now > b.reserve / 4 * 3;
     bool is_off = aim > now + min_u64(now / 8, b.slack) || aim < now / 2 || is_excessive;
     return (struct space_figures){.level = account.level,
-                                  .free_bytes = b.free,
+                                  .free_bytes = b.least_free,
                                   .room_bytes = b.room,
                                   .reserve_bytes = b.reserve,
                                   .ballast_bytes = now,
@@ -340,6 +363,22 @@ void space_open(const char *dir, uint64_t reserve_bytes)
     (void)space_make_free(0);
 }
 
+void space_add_folder(const char *path)
+{
+    struct stat info = {0};
+    bool is_new = stat(path, &info) == 0 && info.st_dev != account.device;
+    pthread_mutex_lock(&account.mutex);
+    for (const struct other_disk *d = account.other_disks; d != NULL; d = d->next) {
+        is_new &= d->device != info.st_dev;
+    }
+    if (is_new) {
+        struct other_disk *d = MEM_NEW(struct other_disk);
+        *d = (struct other_disk){account.other_disks, info.st_dev, mem_strdup(path)};
+        account.other_disks = d;
+    }
+    pthread_mutex_unlock(&account.mutex);
+}
+
 void space_close(void)
 {
     account.may_wait = false;
@@ -352,6 +391,12 @@ void space_close(void)
     pthread_mutex_lock(&account.mutex);
     mem_free(account.dir);
     account.dir = NULL;
+    while (account.other_disks != NULL) {
+        struct other_disk *d = account.other_disks;
+        account.other_disks = d->next;
+        mem_free(d->path);
+        mem_free(d);
+    }
     account.level = SPACE_AMPLE;
     pthread_mutex_unlock(&account.mutex);
 }
@@ -391,7 +436,7 @@ bool space_spend(struct space_claim *c, uint64_t bytes)
     if (c->unchecked_bytes >= account.check_bytes || c->spent_bytes + bytes > c->promised_bytes) {
         struct balance b = draw_balance();
         fits = available(&b, c->use) + less(c->promised_bytes, c->spent_bytes) >= bytes &&
-               less(b.free + account.ballast, b.unflushed + b.slack) >= bytes;
+               less(b.usable, b.unflushed + b.slack) >= bytes;
         c->unchecked_bytes = 0;
     }
     forget(c);

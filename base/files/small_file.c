@@ -115,6 +115,15 @@ struct status *small_file_open(struct small_file *f, const char *data_dir, struc
     struct side original = side_of(f, a, false), copy = side_of(f, a, true);
     TRY(read_side(&original, a, false));
     TRY(read_side(&copy, a, false));
+    if (f->owner_of != NULL && f->generation_of(original.content) != 0 &&
+        f->generation_of(copy.content) != 0 &&
+        f->owner_of(original.content) != f->owner_of(copy.content)) {
+        return status_hint(
+            status_new(INVALID, "\"%s\" and \"%s\" belong to different data directories",
+                       original.path, copy.path),
+            "Mount the right disk, or put the right file back. If the mirror is the foreign one, "
+            "you can also move its files away, and the node rebuilds them.");
+    }
     *out_exists = original.exists || copy.exists;
     if (*out_exists) {
         bool is_copy_better = f->generation_of(copy.content) > f->generation_of(original.content);
@@ -128,7 +137,8 @@ void small_file_close(struct small_file *f)
 {
     mem_free(f->dir);
     buf_deinit(&f->content);
-    *f = (struct small_file){.name = f->name, .generation_of = f->generation_of};
+    *f = (struct small_file){
+        .name = f->name, .generation_of = f->generation_of, .owner_of = f->owner_of};
 }
 
 static struct status *write_both(struct small_file *f, struct slice content)
@@ -152,6 +162,16 @@ struct status *small_file_write(struct small_file *f, struct slice content)
     struct status *st = write_both(f, content);
     pthread_mutex_unlock(&mutex);
     return st;
+}
+
+struct status *small_file_put(const char *folder, const char *name, struct slice content)
+{
+    SCOPED_ARENA(a);
+    struct side s = {.folder = folder, .path = arena_printf(a, "%s/%s", folder, name)};
+    pthread_mutex_lock(&mutex);
+    struct status *st = replace(&s, content);
+    pthread_mutex_unlock(&mutex);
+    return st != NULL ? st : sync_name(&s);
 }
 
 static struct status *scrub_side(struct small_file *f, bool is_copy)

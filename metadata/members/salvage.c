@@ -43,6 +43,18 @@ struct status *salvage_read_catalog(struct store *state, struct arena *a,
     return st;
 }
 
+/* The record has its revision, the id and the name (fsm.c). Loading the metadata reports any error. */
+uint64_t salvage_stored_cluster_id(struct store *state)
+{
+    SCOPED_BUF(value);
+    bool is_found = false;
+    struct status *st =
+        store_get(state, NULL, slice_str("mk" META_PREFIX_CLUSTER), &value, &is_found);
+    return !status_consume(st) && is_found && value.len >= 2 * sizeof(uint64_t)
+               ? get_u64(value.data + sizeof(uint64_t))
+               : 0;
+}
+
 static const Sherd__V1__ShardDesc *as_shard(struct arena *a, uint64_t shard_id, struct slice start,
                                             struct slice end)
 {

@@ -11,6 +11,7 @@
 #include "base/metrics.h"
 #include "base/scoped.h"
 #include "ring_file.h"
+#include "store_folders.h"
 
 #include <dirent.h>
 #include <fcntl.h>
@@ -250,6 +251,13 @@ static void measure_data_dir(struct recorder *r)
     }
     size_t files = 0;
     uint64_t bytes = measure(open(r->data_dir, O_RDONLY | O_CLOEXEC), &files);
+    SCOPED_ARENA(a);
+    for (unsigned i = 0; i < MOUNTABLE_FOLDERS_MAX; i++) {
+        const char *path = store_folder_path(a, r->data_dir, i);
+        if (store_folder_is_link(path)) {
+            bytes += measure(open(path, O_RDONLY | O_CLOEXEC), &files);
+        }
+    }
     r->intervals_to_measure = files / FILES_AN_INTERVAL;
     metric_set(metric_gauge("sherd_disk_used_bytes", NULL, "Size of the node's data directory"),
                (int64_t)bytes);

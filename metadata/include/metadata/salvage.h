@@ -18,6 +18,9 @@ struct salvaged_catalog {
 struct status *salvage_read_catalog(struct store *state, struct arena *a,
                                     struct salvaged_catalog *out) STATUS_MUST_CHECK;
 
+/* The cluster whose metadata the store has. 0 if it has none, or if that record cannot be read. */
+uint64_t salvage_stored_cluster_id(struct store *state);
+
 /* Whether the table is a branch's, and reads rows of its parent that lie in that range. */
 bool salvage_is_shared(const struct salvaged_catalog *c, const Sherd__V1__TableDesc *t,
                        struct slice start, struct slice end);

@@ -15,6 +15,8 @@ struct small_file {
     const char *name;
     /* A later content has a higher generation. 0: it fails its checksum. */
     uint64_t (*generation_of)(struct slice content);
+    /* Optional. Names the data directory of a valid content. A copy from another one is refused. */
+    uint64_t (*owner_of)(struct slice content);
 
     char *dir; /* From here on the fields are private. */
     struct buf content;
@@ -32,6 +34,10 @@ struct status *small_file_write(struct small_file *f, struct slice content) STAT
 /* Reads both files past the page cache, rewrites one that differs, and tells base/disk/damage.h. With
  * `begins_mirror`, the file has a copy from now on. */
 struct status *small_file_scrub(struct small_file *f, bool begins_mirror) STATUS_MUST_CHECK;
+
+/* Durably replaces a file that has no copy. */
+struct status *small_file_put(const char *folder, const char *name,
+                              struct slice content) STATUS_MUST_CHECK;
 
 /* The error for errno at a path in the data directory, with advice. */
 struct status *small_file_error(const char *what, const char *path) STATUS_MUST_CHECK;

@@ -29,6 +29,9 @@
 
 /* The directory must exist. */
 void space_open(const char *dir, uint64_t reserve_bytes);
+/* A folder of the stores. If it lies on another file system, the fullest one limits the room, and the ballast
+ * counts only for that of the data directory. */
+void space_add_folder(const char *path);
 void space_close(void);
 
 enum space_level {
