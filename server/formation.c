@@ -77,9 +77,9 @@ static uint64_t cluster_id_of(const struct identity *id)
     return h != 0 ? h : 1;
 }
 
-bool formation_may_be_salvaged(const struct identity *id)
+bool formation_has_founded(const struct identity *id)
 {
-    return id->is_member && id->peer_count == 0 && id->cluster_id != cluster_id_of(id);
+    return id->cluster_id == cluster_id_of(id);
 }
 
 static struct status *lost_data(const struct config *c, const struct config_peer *p)

@@ -27,8 +27,8 @@
 void formation_serve(struct grpc_front *front, struct identity *id, const struct config *c,
                      uint64_t process, bool is_rejoining);
 
-/* Whether the node has no peers, and its cluster's id is not the one with which it has formed it. */
-bool formation_may_be_salvaged(const struct identity *id);
+/* Whether the directory has formed its cluster, and no salvage has changed the cluster's id since. */
+bool formation_has_founded(const struct identity *id);
 
 /* Fills id->cluster_id, node_id, formed; saves it. Parks until every initial node has answered.
  * INVALID when the directory belongs to another cluster or node, or has lost its data. */

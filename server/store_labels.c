@@ -208,8 +208,8 @@ struct status *store_labels_check_metadata(const char *data_dir, const struct id
     const char *folder = store_folder_path(a, data_dir, 1);
     struct label l = {0};
     TRY(read_label(folder, &l));
-    /* After a salvage, the new id reaches the store only during the first start. */
-    if (l.is_valid || formation_may_be_salvaged(id)) {
+    /* After a salvage, the new id is in the log at first. A salvaged node has labels, or no peers yet. */
+    if (!formation_has_founded(id) && (l.is_valid || (id->is_member && id->peer_count == 0))) {
         return NULL;
     }
     uint64_t found = salvage_stored_cluster_id(state);

@@ -37,7 +37,8 @@ struct store_owner store_owner_of(const struct identity *id);
 struct status *store_labels_check(const char *data_dir, struct store_owner owner) STATUS_MUST_CHECK;
 /* Refuses a store or a mirror that has no label, and contradicts the other. It needs the keys. */
 struct status *store_labels_check_pairs(const char *data_dir) STATUS_MUST_CHECK;
-/* Refuses the open store `state/` if it has no label, and the metadata of another cluster. */
+/* Refuses the open store `state/` if it has the metadata of another cluster. Files without a label may
+ * have been copied into a folder that has one. */
 struct status *store_labels_check_metadata(const char *data_dir, const struct identity *id,
                                            struct store *state) STATUS_MUST_CHECK;
 

@@ -74,6 +74,9 @@ def foreign_stores_are_refused(n):
             refuses(own, {name: f"{other.data}/{name}"}, "does not match", "has no label", is_labelled=False)
         with replaced(own, {name: f"{other.data}/{name}" for name in ("state", "mirror/state")}, is_labelled=False):
             own.refuses("has the metadata of cluster")
+            for name in "state", "mirror/state":
+                shutil.copy(f"{own.dir}/before/{name}/OWNER", f"{own.data}/{name}")
+            own.refuses("has the metadata of cluster")
         with replaced(own, {"state": f"{other.data}/state"}):
             code, text = salvage(own)
             expect(code == 1 and "belongs to another cluster" in text, text)
