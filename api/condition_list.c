@@ -188,6 +188,19 @@ const struct condition conditions[CONDITION_COUNT] = {
         .remedy = "Cancel large statements. Raise node.memory_mb or lower sql.session_memory_mb, and send SIGHUP. "
                   "Otherwise use fewer connections or add nodes.",
         .delay = "10m", .expression = "sherd_memory_used_bytes / sherd_memory_limit_bytes > 0.9"},
+    [CONDITION_OBJECT_IDS_RUN_OUT] = {
+        .name = "ObjectIdsRunOut", .severity = SEVERITY(WARNING), .source = CONDITION_OF_NODE,
+        .counted = "nodes that see the cluster's object ids, or a table's index ids, run out",
+        .remedy = "Create fewer tables, for example by keeping a temporary table with ON COMMIT DELETE ROWS. Before "
+                  "the end, move to a new cluster by restoring a backup, which numbers the objects anew. "
+                  "For index ids, create the table anew that error.log names.",
+        .page = "reference/limits.md#object-ids"},
+    [CONDITION_SEQUENCE_RUNS_OUT] = {
+        .name = "SequenceRunsOut", .severity = SEVERITY(NOTICE), .source = CONDITION_OF_NODE,
+        .counted = "nodes that draw from the last quarter of a sequence",
+        .remedy = "Find it by comparing last_value with max_value in pg_sequences, in each database. Change the "
+                  "sequence and its column to bigint, or raise its MAXVALUE.",
+        .page = "reference/limits.md#other-counters"},
 
     /* ---- Statements ---- */
     [CONDITION_MANY_ERRORS] = {

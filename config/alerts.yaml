@@ -160,6 +160,16 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Nodes that use over 90 % of their memory limit: {{ $labels.instance }}. Cancel large statements. Raise node.memory_mb or lower sql.session_memory_mb, and send SIGHUP. Otherwise use fewer connections or add nodes."
+      - alert: SherdObjectIdsRunOut
+        expr: max without (name) (sherd_condition{name="ObjectIdsRunOut"}) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "Nodes that see the cluster's object ids, or a table's index ids, run out: {{ $labels.instance }}. Create fewer tables, for example by keeping a temporary table with ON COMMIT DELETE ROWS. Before the end, move to a new cluster by restoring a backup, which numbers the objects anew. For index ids, create the table anew that error.log names. See docs/reference/limits.md#object-ids."
+      - alert: SherdSequenceRunsOut
+        expr: max without (name) (sherd_condition{name="SequenceRunsOut"}) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "Nodes that draw from the last quarter of a sequence: {{ $labels.instance }}. Find it by comparing last_value with max_value in pg_sequences, in each database. Change the sequence and its column to bigint, or raise its MAXVALUE. See docs/reference/limits.md#other-counters."
       - alert: SherdManyErrors
         expr: max without (name) (sherd_condition{name="ManyErrors"}) > 0 or ((rate(sherd_sql_errors_total[5m]) > 1 + 0.05 * rate(sherd_sql_statements_total[5m])) and on (job) job:old_sherd_nodes:count)
         for: 10m

@@ -41,6 +41,7 @@ struct router_shared {
     uint32_t seat_count, pid_counter;
     struct list held_jobs;               /* struct held_job (jobs/registry.h) */
     uint64_t object_ids, object_ids_end; /* taken from the metadata group, not given out yet */
+    uint64_t job_ids, job_ids_end;       /* likewise, for schema jobs (schema/object_ids.h) */
     struct login_gate *gate;             /* frontend/login.c */
     struct shared_sequence *sequences;   /* session/functions/sequence_blocks.c */
     struct quota_size *quota_sizes;      /* session/tenant/quota.c */

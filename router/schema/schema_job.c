@@ -65,8 +65,8 @@ struct slice schema_job_bytes(struct schema_txn *s, struct arena *a, Sherd__V1__
 struct status *schema_job_make_id(struct fiber *f, struct schema_txn *s)
 {
     if (s->held.job_id == 0) {
-        uint32_t id;
-        TRY(object_ids_take(f, s->router, 1, &id));
+        uint64_t id = 0;
+        TRY(object_ids_take_for_job(f, s->router, &id));
         held_job_take(s->router, &s->held, JOB_SCHEMA, id); /* Nobody else knows the id. */
     }
     return NULL;

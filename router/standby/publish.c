@@ -7,7 +7,7 @@
 #include "ddl/table/kept_rows.h"
 #include "ddl/table/temporary.h"
 
-/* Ids under job/ are object ids, which the two sites give out independently. These lie beyond them. */
+/* Ids under job/ come from object ids, which the two sites give out independently. These are none of them. */
 #define REFERENCE_JOB_BASE (UINT64_C(1) << 40)
 
 enum { TABLE_KEY_BYTES = 4, INDEX_KEY_BYTES = 8 }; /* sql/codec.h: table id | index id */

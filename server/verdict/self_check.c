@@ -13,6 +13,7 @@
 #include "router/tokens.h"
 #include "security.h"
 #include "sql/spatial/worker.h"
+#include "sql/types.h"
 
 #include <inttypes.h>
 
@@ -22,6 +23,7 @@ enum {
     TREND_MINUTES_MIN = 60,
     DAY_MINUTES = 24 * 60,
     SAMPLES = TREND_MINUTES + 1,
+    ID_WARNING_DAYS = 365,
     RATE_MINUTES = 5,
     CLOCK_MINUTES = 15,
     SLOW_SYNC_POWER = 17, /* 2^17 microseconds are 131 ms */
@@ -38,6 +40,9 @@ enum figure {
     CLOCK_LAGS,
     OTHER_CLUSTER,
     FREE_BYTES,
+    OBJECT_IDS,
+    SCARCE_INDEX_IDS,
+    SCARCE_SEQUENCES,
     SYNCS,
     SLOW_SYNCS,
     FIGURE_COUNT
@@ -54,6 +59,9 @@ static const char *const metric_names[SLOW_SYNCS] = {
     [CLOCK_LAGS] = "sherd_clock_lags_total",
     [OTHER_CLUSTER] = "sherd_raft_other_cluster_total",
     [FREE_BYTES] = "sherd_disk_free_bytes",
+    [OBJECT_IDS] = "sherd_object_ids_used",
+    [SCARCE_INDEX_IDS] = "sherd_index_ids_scarce_total",
+    [SCARCE_SEQUENCES] = "sherd_sequence_scarce_total",
     [SYNCS] = "sherd_raft_log_sync_seconds",
 };
 
@@ -69,6 +77,10 @@ static const struct {
     {CONDITION_DEFECT, LOST_SESSIONS, 0, 60, "sessions ended by an internal error"},
     {CONDITION_BACKUP_FAILED, FAILED_BACKUPS, 0, 60,
      "failed or cancelled backups, restores and verifications"},
+    {CONDITION_OBJECT_IDS_RUN_OUT, SCARCE_INDEX_IDS, 0, 60,
+     "rewrites of tables that have used half of their index ids"},
+    {CONDITION_SEQUENCE_RUNS_OUT, SCARCE_SEQUENCES, 0, 60,
+     "draws from the last quarter of a sequence"},
     {CONDITION_LOGINS_REFUSED, REFUSED_LOGINS, 50, 10, "refused logins"},
     {CONDITION_AUDIT_LINES_LOST, LOST_AUDIT_LINES, 0, 15, "dropped audit lines"},
     {CONDITION_OTHER_CLUSTER, OTHER_CLUSTER, 0, 15, "connections from another cluster"},
@@ -163,6 +175,28 @@ static void judge_disk(const struct self_check *c, uint64_t id, struct diagnosis
     }
 }
 
+/* Only members of the metadata group have the figure. The first tenth is exempt, so that a burst in a young
+ * cluster raises nothing. A sample of zero is from before the node had the metadata. */
+static void judge_object_ids(const struct self_check *c, struct diagnosis *l)
+{
+    const struct sample *then = sample_before(c, TREND_MINUTES);
+    int64_t used = c->now.figures[OBJECT_IDS];
+    int64_t left = used < OBJECT_ID_MAX ? OBJECT_ID_MAX - used : 0;
+    int64_t minutes = (c->now.wall_ms - then->wall_ms) / MINUTE_MS;
+    bool has_trend = minutes >= TREND_MINUTES_MIN && then->figures[OBJECT_IDS] != 0;
+    int64_t daily = has_trend ? growth(c, OBJECT_IDS, TREND_MINUTES) * DAY_MINUTES / minutes : 0;
+    if (used > OBJECT_ID_MAX / 10 && daily * ID_WARNING_DAYS > left) {
+        diagnosis_add(l, CONDITION_OBJECT_IDS_RUN_OUT,
+                      "at the rate of the last %" PRId64
+                      " minutes, the cluster's object ids run out in %" PRId64 " days",
+                      minutes, left / daily);
+    } else if (left < OBJECT_ID_MAX / 10) {
+        diagnosis_add(l, CONDITION_OBJECT_IDS_RUN_OUT,
+                      "the cluster has only %" PRId64 " of its %u object ids left", left,
+                      OBJECT_ID_MAX);
+    }
+}
+
 static void judge_installation(uint64_t id, struct diagnosis *l)
 {
     struct status *st = spatial_installation_check();
@@ -194,6 +228,7 @@ void self_check_judge(struct self_check *c, const struct node *n, struct diagnos
     take_sample(c, loop_wall_ms(n->loop));
     judge_events(c, id, l);
     judge_disk(c, id, l);
+    judge_object_ids(c, l);
     judge_installation(id, l);
     clock_judge_own(n, l);
     judge_logins(n, l);

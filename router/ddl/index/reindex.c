@@ -23,6 +23,7 @@
 #include "ddl/table/constraints.h"
 #include "ddl/table/reshard.h"
 #include "ddl/type/collations.h"
+#include "index_ids.h"
 #include "vector_build.h"
 
 enum { CONFLICT_TRIES_MAX = 20 };
@@ -111,6 +112,7 @@ static struct status *rebuild_locked(struct ddl *d, const Sherd__V1__TableDesc *
     uint32_t *new_ids = ARENA_ARRAY(d->a, uint32_t, t->n_indexes);
     bool has_rows = !is_empty_new(d, t) && !table_is_partitioned(t);
     int n = 0;
+    TRY(index_ids_admit_rewrite(t));
     TRY(copy_table(d, t, &fresh));
     for (size_t i = 0; i < fresh->n_indexes; i++) {
         Sherd__V1__IndexDesc *ix = fresh->indexes[i];

@@ -7,6 +7,7 @@
 #include "ddl/package/members.h"
 #include "ddl/type/collations.h"
 #include "not_null.h"
+#include "reshard.h"
 #include "temporary.h"
 #include "virtual.h"
 
@@ -775,9 +776,7 @@ struct status *ddl_create_table(struct ddl *d, const PgQuery__CreateStmt *s)
     TRY(type_refuse_taken(d, schema, name));
     Sherd__V1__TableDesc *t = ARENA_NEW(d->a, Sherd__V1__TableDesc);
     sherd__v1__table_desc__init(t);
-    uint32_t ids;
-    TRY(ddl_allocate(d, 2, &ids));
-    t->id = ids;
+    TRY(ddl_allocate(d, 1, &t->id));
     t->database_id = d->x->env.database_id;
     t->schema_id = schema;
     t->name = arena_strdup(d->a, name);
@@ -823,7 +822,7 @@ struct status *ddl_create_table(struct ddl *d, const PgQuery__CreateStmt *s)
     TRY(s->partspec != NULL ? partition_key_from_def(d, t, s->partspec) : NULL);
     t->version = TABLE_VERSION_UNPUBLISHED;
     ddl_put(d, key_id4(d, "table/", t->id), t);
-    sharding_request(d, t, ids + 1);
+    TRY(sharding_request_anew(d, t));
     TRY(ddl_apply(d));
     TRY(inherit_finish(d, t));
     TRY(s->partbound != NULL ? partition_finish(d, t->id, s)

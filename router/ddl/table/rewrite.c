@@ -14,6 +14,7 @@
 #include "ddl/publication/publication.h"
 #include "ddl/rows.h"
 
+#include "ddl/index/index_ids.h"
 #include "not_null.h"
 #include "reshard.h"
 #include "router_internal.h"
@@ -256,6 +257,7 @@ struct status *move_references(struct ddl *d, const Sherd__V1__TableDesc *old,
 static struct status *renumber(struct ddl *d, const Sherd__V1__TableDesc *t,
                                Sherd__V1__TableDesc *fresh, bool is_truncation)
 {
+    TRY(index_ids_admit_rewrite(fresh));
     for (size_t i = 0; i < fresh->n_indexes; i++) {
         TRY(index_set_order(d, fresh, fresh->indexes[i]));
     }

@@ -393,11 +393,16 @@ struct status *sharding_add_key(struct ddl *d, const Sherd__V1__TableDesc *t,
 
 /* ---- borders ---- */
 
-void sharding_request(struct ddl *d, const Sherd__V1__TableDesc *t, uint64_t job_id)
+static bool needs_shards(const Sherd__V1__TableDesc *t)
 {
     bool has_buckets = t->sharding == SHERD__V1__SHARDING__SHARDING_HASH && t->hash_buckets > 1 &&
                        t->colocate_with == 0;
-    if (!is_reference(t) && !has_buckets) {
+    return is_reference(t) || has_buckets;
+}
+
+void sharding_request(struct ddl *d, const Sherd__V1__TableDesc *t, uint64_t job_id)
+{
+    if (!needs_shards(t)) {
         return;
     }
     Sherd__V1__JobDesc *j = ARENA_NEW(d->a, Sherd__V1__JobDesc);
@@ -414,7 +419,9 @@ void sharding_request(struct ddl *d, const Sherd__V1__TableDesc *t, uint64_t job
 struct status *sharding_request_anew(struct ddl *d, const Sherd__V1__TableDesc *t)
 {
     uint32_t job_id = 0;
-    TRY(ddl_allocate(d, 1, &job_id));
-    sharding_request(d, t, job_id);
+    if (needs_shards(t)) {
+        TRY(ddl_allocate(d, 1, &job_id));
+        sharding_request(d, t, job_id);
+    }
     return NULL;
 }

@@ -3,12 +3,15 @@
 
 #include "base/buggify.h"
 #include "base/mem.h"
+#include "base/metrics.h"
 #include "base/scoped.h"
 #include "router_shared.h"
 #include "schema/catalog_lease.h"
 #include "schema/change.h"
 #include "schema/table_users.h"
 #include "sequence_recall.h"
+
+#include <math.h>
 
 #define BLOCK_LARGE 512u       /* a larger block is fetched ahead */
 #define BLOCKS_IN_RANGE 65536u /* a large block is at most this small a part of all values */
@@ -526,6 +529,18 @@ static uint32_t doubled(uint32_t size, const Sherd__V1__SequenceDesc *d)
     return limited(size * UINT64_C(2), d);
 }
 
+/* For SequenceRunsOut. A range below that of smallserial is meant to end. */
+static void note_use(const Sherd__V1__SequenceDesc *d, const Sherd__V1__MetaSequenceReply *reply)
+{
+    double end = (double)(d->increment > 0 ? d->max : d->min);
+    double range = fabs(end - (double)d->start), left = fabs(end - (double)reply->first);
+    if (reply->count > 0 && !d->cycle && range >= INT16_MAX - 1 && left < range / 4) {
+        metric_add(metric_counter("sherd_sequence_scarce_total", NULL,
+                                  "Blocks of values from the last quarter of a sequence"),
+                   1);
+    }
+}
+
 /* Fetches a block and takes its first value, unless the sequence is altered meanwhile. */
 static struct status *fetch(struct fiber *f, struct router *r, struct sequence_block *b,
                             struct draw *x)
@@ -567,6 +582,7 @@ static struct status *fetch(struct fiber *f, struct router *r, struct sequence_b
         x->recalled_in = reply.sharing;
         return sequence_recall(f, r, d->id, &reply, &x->recalled);
     }
+    note_use(d, &reply);
     uint32_t count = reply.count;
     bool is_shared = x->since.is_ordered && (reply.is_shared || !q.may_hold);
     s->size = is_shared ? 1 : s->size;
@@ -636,6 +652,7 @@ static struct status *fetch_ahead(struct fiber *f, struct router *r, struct sequ
     sequence_rest_offer(&rest, &q);
     Sherd__V1__MetaSequenceReply reply;
     TRY(meta_sequence(f, r->meta, &q, &reply));
+    note_use(d, &reply);
     int64_t first = reply.first, increment = reply.increment;
     uint32_t count = reply.count;
 

@@ -23,6 +23,7 @@ import time
 
 import psycopg2
 
+import peer
 import wall_clocks
 from alert_rules import EXPRESSIONS, fires, samples_of
 from cluster import free_port_range, query
@@ -504,6 +505,35 @@ def memory(stack):
     w.sees("MemoryShort", "node 1 uses")
     query(db, "COMMIT")
     w.sees_no("MemoryShort")
+
+
+@causes("ObjectIdsRunOut", "SequenceRunsOut")
+def counters(stack):
+    s, db, w = single(stack, with_clock=True)
+    query(db, "CREATE SEQUENCE round AS int CYCLE; CREATE SEQUENCE ending AS int; SELECT setval('round', 2e9::int), nextval('round')")
+    query(db, "SELECT nextval('ending')")
+    expect("sherd_sequence_scarce_total" not in {name for name, _, _ in w.scrape()}, "these sequences have no end in sight")
+    query(db, "SELECT setval('ending', 2e9::int), nextval('ending')")
+    w.sees("SequenceRunsOut", "the last quarter of a sequence")
+    query(db, "CREATE TEMP TABLE kept (v int) ON COMMIT DELETE ROWS; CREATE TABLE t (v int)")
+    before = s.metric("sherd_object_ids_used")
+    for _ in range(70):  # A router takes 64 ids at once.
+        query(db, "INSERT INTO kept VALUES (1); LOCK TABLE t")
+    expect(s.metric("sherd_object_ids_used") == before, "jobs use up object ids")
+    peer.skip_ids(s.ports["grpc"], 2**27)
+    w.sees_no("ObjectIdsRunOut")
+    set_clock(s, 1.1)
+    w.sees("ObjectIdsRunOut", "run out in 0 days")
+    peer.skip_ids(s.ports["grpc"], 2**30 - 2**23)
+    s.stop()
+    db = s.start(PATIENCE_S).connect()
+    w.sees("ObjectIdsRunOut", "has only")
+    query(db, "CREATE TABLE permanent (v int)")
+    try:
+        query(db, "CREATE TEMP TABLE one_more (v int)")
+        expect(False, "a temporary table has got one of the last ids")
+    except psycopg2.errors.ProgramLimitExceeded as e:
+        expect_text(str(e), "no more object ids for temporary objects")
 
 
 @causes("DiskFillsUp", long=True)
