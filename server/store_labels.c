@@ -48,6 +48,13 @@ static const char *text_of(struct arena *a, struct store_owner o, const char *st
     return arena_printf(a, "%send %" PRIx64 "\n", text, XXH3_64bits(text, strlen(text)));
 }
 
+static const char *after(const char *text, const char *word)
+{
+    const char *at = strstr(text, word);
+    return at != NULL ? at + strlen(word) : "";
+}
+
+/* It is valid if its fields give the same text again, with the checksum. */
 static struct status *read_label(const char *folder, struct label *out)
 {
     SCOPED_ARENA(a);
@@ -61,13 +68,12 @@ static struct status *read_label(const char *folder, struct label *out)
         (void)disk_file_close(f);
     }
     *out = (struct label){0};
-    struct store_owner *o = &out->owner;
-    out->is_valid = error == 0 &&
-                    sscanf(text,
-                           "sherd-store 1 cluster %" SCNx64 " node %" SCNu64 " directory %" SCNx64
-                           " store %31s",
-                           &o->cluster_id, &o->node_id, &o->nonce, out->store) == 4 &&
-                    strcmp(text, text_of(a, *o, out->store)) == 0;
+    out->owner = (struct store_owner){.cluster_id = strtoull(after(text, "\ncluster "), NULL, 16),
+                                      .node_id = strtoull(after(text, "\nnode "), NULL, 10),
+                                      .nonce = strtoull(after(text, "\ndirectory "), NULL, 16)};
+    const char *store = after(text, "\nstore ");
+    (void)snprintf(out->store, sizeof(out->store), "%.*s", (int)strcspn(store, "\n"), store);
+    out->is_valid = error == 0 && strcmp(text, text_of(a, out->owner, out->store)) == 0;
     errno = error;
     return error == 0 || error == ENOTDIR || disk_file_is_damage(error)
                ? NULL

@@ -21,9 +21,9 @@ PATIENCE_S = 120
 ROWS = "SELECT count(*), min(v) FROM t"
 
 
-def fill(conn, word):
+def fill(conn):
     query(conn, "CREATE TABLE t (id int PRIMARY KEY, v text) WITH (sharding = 'hash', shards = 2)")
-    query(conn, f"INSERT INTO t SELECT generate_series(1, 100), '{word}'")
+    query(conn, "INSERT INTO t SELECT generate_series(1, 100), 'production'")
 
 
 def contents(server):
@@ -65,18 +65,17 @@ def foreign_stores_are_refused(n):
     await_that(lambda: os.path.exists(f"{own.data}/mirror/state.1/OWNER"), "the second store is labelled", PATIENCE_S)
     n.kill(1, 2)
     with Server() as other:
-        fill(other.start(PATIENCE_S).connect(), "staging")
-        other.stop()
+        other.start(PATIENCE_S).stop()
         for name in "raft", "state", "mirror/raft", "mirror/state":
             refuses(own, {name: f"{other.data}/{name}"}, f'{name}" belongs to another cluster')
         refuses(own, {"mirror": f"{other.data}/mirror"}, "belong to different data directories")
         for name in "raft", "state":
             refuses(own, {name: f"{other.data}/{name}"}, "does not match", "has no label", is_labelled=False)
-        with replaced(own, {name: f"{other.data}/{name}" for name in ("state", "mirror/state")}, is_labelled=False):
-            own.refuses("has the metadata of cluster")
+        with replaced(other, {name: f"{own.data}/{name}" for name in ("state", "mirror/state")}, is_labelled=False):
+            other.refuses("has the metadata of cluster")
             for name in "state", "mirror/state":
-                shutil.copy(f"{own.dir}/before/{name}/OWNER", f"{own.data}/{name}")
-            own.refuses("has the metadata of cluster")
+                shutil.copy(f"{other.dir}/before/{name}/OWNER", f"{other.data}/{name}")
+            other.refuses("has the metadata of cluster")
         with replaced(own, {"state": f"{other.data}/state"}):
             code, text = salvage(own)
             expect(code == 1 and "belongs to another cluster" in text, text)
@@ -190,7 +189,7 @@ def main():
     if may_mount and "SHERD_OWN_MOUNTS" not in os.environ:
         os.execvpe("unshare", ["unshare", "--mount", sys.executable, *sys.argv], {**os.environ, "SHERD_OWN_MOUNTS": "1"})
     with Servers(values={"node.loops": 2}) as n, contextlib.ExitStack() as stack:
-        fill(n.connect(), "production")
+        fill(n.connect())
         cases = [(foreign_stores_are_refused, n), (stores_without_a_valid_label_are_adopted, n)]
         if may_mount:
             cases += [(a_node_with_mounts_rejoins, n, stack), (a_missing_mount_is_refused, n),
