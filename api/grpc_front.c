@@ -16,17 +16,20 @@
  * 1. `ops` counts batches that have not come back; a stream is freed when it is 0 and the handler's
  *    end has been sent.
  * 2. A stream sends exactly one status, whatever happened before.
- * 3. The library assembles a message before anybody can refuse it for its size, so its receive
- * memory has a quota: past it the largest streams are reset, and the process does not grow.
+ * 3. The library assembles a message before anybody can refuse it for its size. The server bounds that
+ *    memory, and needs every message to be counted (api/grpc_arrivals.h). The library's quota, past which
+ *    it resets any stream, is only a last resort. A whole message is unpacked if the node admits it.
  * 4. After stopping began no slot is posted again; grpc_front_destroy() returns when all slots,
  *    streams and raw calls are gone.
  */
 #include "grpc_front.h"
 
+#include "api/grpc_arrivals.h"
 #include "api/pb.h"
 #include "api/status_pb.h"
 #include "base/check.h"
 #include "base/mem.h"
+#include "base/memory/incoming.h"
 #include "base/metrics.h"
 #include "grpc_tls.h"
 #include "rpc_wire.h"
@@ -35,6 +38,7 @@
 #include <netdb.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -47,8 +51,7 @@
 #define SQL_STREAMS_MAX 4096      /* beyond them, libsherd makes a call for each statement */
 #define HANDSHAKE_MS 10000
 #define CALLS_PER_CONNECTION 1024 /* more wait in the client */
-#define RECEIVE_MEMORY_MAX                                                                         \
-    ((size_t)512 << 20)                    /* what the library may hold of all clients' messages */
+#define QUOTA_BYTES_MIN ((size_t)512 << 20)
 #define DEADLINE_FAR_S INT64_C(3153600000) /* a hundred years: as good as none */
 #define APPEND_MAX ((size_t)256 << 10)
 #define EXCHANGE_MAX ((size_t)16 << 10)
@@ -87,9 +90,12 @@ struct grpc_stream {
     grpc_call *call;
     struct arena *arena;
     void *request;
+    struct incoming_claim claim; /* for the last message that was unpacked */
     const char *authorization; /* the metadata of that name, or NULL */
     struct fiber *fiber;       /* NULL: the handler has returned, or there is none */
     uint64_t deadline_ns;
+    const char *address; /* of the caller */
+    uint16_t peer_port;
     int ops;
 
     struct grpc_tag close_tag;
@@ -120,6 +126,8 @@ struct grpc_front {
     struct loop *loop;
     struct grpc_hub *hub;
     grpc_server *server;
+    grpc_resource_quota *quota;
+    size_t quota_bytes;
     struct grpc_served served;
     grpc_guard guard; /* or NULL */
     grpc_witness witness;
@@ -185,6 +193,16 @@ static grpc_arg int_arg(const char *key, int value)
     return (grpc_arg){.type = GRPC_ARG_INTEGER, .key = (char *)key, .value.integer = value};
 }
 
+/* It lies above what server/grpc_uploads.h allows. The node's limit can change at any time. */
+static void fit_quota(struct grpc_front *g)
+{
+    size_t bytes = MAX(mem_limit() / 2, QUOTA_BYTES_MIN);
+    if (bytes != g->quota_bytes) {
+        g->quota_bytes = bytes;
+        grpc_resource_quota_resize(g->quota, bytes);
+    }
+}
+
 /* The library only says that it failed: ask the kernel why. */
 static struct status *why_not(const char *host, uint16_t port)
 {
@@ -239,8 +257,8 @@ struct status *grpc_front_create_secure(struct loop *l, const char *host, uint16
     /* Not MINIMAL_STACK: outside clients may compress, and are to be told of a message over the
      * limit by the standard code. It would save under a tenth of a batched call's CPU (test/bench).
      */
-    grpc_resource_quota *quota = grpc_resource_quota_create("sherd front");
-    grpc_resource_quota_resize(quota, RECEIVE_MEMORY_MAX);
+    g->quota = grpc_resource_quota_create("sherd front");
+    fit_quota(g);
     grpc_arg args[] = {
         int_arg(GRPC_ARG_ALLOW_REUSEPORT, 0),
         int_arg(GRPC_ARG_ENABLE_CHANNELZ, 0),
@@ -249,7 +267,7 @@ struct status *grpc_front_create_secure(struct loop *l, const char *host, uint16
         int_arg(GRPC_ARG_MAX_RECEIVE_MESSAGE_LENGTH, (int)RPC_WIRE_ENVELOPE_MAX),
         {.type = GRPC_ARG_POINTER,
          .key = (char *)GRPC_ARG_RESOURCE_QUOTA,
-         .value.pointer = {quota, grpc_resource_quota_arg_vtable()}},
+         .value.pointer = {g->quota, grpc_resource_quota_arg_vtable()}},
         /* Node streams ping every second; see grpc_channel_to(). */
         int_arg(GRPC_ARG_HTTP2_MIN_RECV_PING_INTERVAL_WITHOUT_DATA_MS, 200),
         int_arg(GRPC_ARG_HTTP2_MAX_PING_STRIKES, 0),
@@ -260,7 +278,6 @@ struct status *grpc_front_create_secure(struct loop *l, const char *host, uint16
     };
     grpc_channel_args channel_args = {sizeof(args) / sizeof(args[0]), args};
     g->server = grpc_server_create(&channel_args, NULL);
-    grpc_resource_quota_unref(quota);
     grpc_server_register_completion_queue(g->server, grpc_hub_queue(g->hub), NULL);
 
     char address[320];
@@ -271,6 +288,7 @@ struct status *grpc_front_create_secure(struct loop *l, const char *host, uint16
     if (bound == 0) {
         struct status *st = why_not(host, port);
         grpc_server_destroy(g->server);
+        grpc_resource_quota_unref(g->quota);
         grpc_hub_put(g->hub);
         mem_free(g);
         return st;
@@ -433,6 +451,7 @@ void grpc_front_destroy(struct fiber *f, struct grpc_front *g)
         fiber_park_hard(f);
     }
     grpc_server_destroy(g->server);
+    grpc_resource_quota_unref(g->quota);
     for (size_t i = 0; i < g->method_count; i++) {
         if (g->methods[i]->gone != NULL) {
             g->methods[i]->gone(g->methods[i]->ctx);
@@ -462,6 +481,7 @@ static void stream_free(struct grpc_stream *s)
     g->open_streams -= is_open_stream(s->method);
     grpc_call_unref(s->call);
     status_free(s->outcome);
+    incoming_hold(&s->claim, 0);
     arena_destroy(s->arena); /* the stream itself lives in it */
     poke(g);
 }
@@ -663,6 +683,9 @@ static void receive_done(struct grpc_tag *t, bool ok)
     struct grpc_stream *s = CONTAINER_OF(t, struct grpc_stream, receive_tag);
     s->is_receiving = false;
     s->has_received = true;
+    if (s->received != NULL) {
+        grpc_arrivals_add_message(s->peer_port, grpc_byte_buffer_length(s->received));
+    }
     s->is_dead = s->is_dead || !ok;
     if (s->receive_waiter != NULL) {
         fiber_wake(s->receive_waiter);
@@ -694,9 +717,15 @@ static void start_receive(struct grpc_stream *s)
     grpc_start(s->front->hub, s->call, ops, n, &s->receive_tag);
 }
 
-static struct status *unpack(struct grpc_front *g, const ProtobufCMessageDescriptor *d,
+static struct status *unpack(struct grpc_stream *s, const ProtobufCMessageDescriptor *d,
                              struct arena *a, grpc_byte_buffer *buffer, void **out)
 {
+    struct grpc_front *g = s->front;
+    size_t size = grpc_byte_buffer_length(buffer);
+    if (size <= RPC_MESSAGE_MAX && !incoming_admits(&s->claim, size)) {
+        return incoming_refusal(size);
+    }
+    incoming_hold(&s->claim, size);
     struct grpc_bytes b;
     if (!grpc_bytes_open(&b, buffer)) {
         metric_add(g->refused, 1);
@@ -726,6 +755,7 @@ struct status *grpc_stream_receive(struct fiber *f, struct grpc_stream *s,
                                    void **out_message)
 {
     *out_message = NULL;
+    incoming_hold(&s->claim, 0);
     if (!s->is_receiving && !s->has_received) {
         start_receive(s);
     }
@@ -743,7 +773,7 @@ struct status *grpc_stream_receive(struct fiber *f, struct grpc_stream *s,
     }
     struct status *st =
         grpc_check_revocation(s->call, s->front->served.tls); /* as for a new call */
-    st = st == NULL ? unpack(s->front, d, arena, buffer, out_message) : st;
+    st = st == NULL ? unpack(s, d, arena, buffer, out_message) : st;
     grpc_byte_buffer_destroy(buffer);
     return st;
 }
@@ -791,7 +821,7 @@ static void stream_main(struct fiber *f, void *arg)
         .arena = s->arena,
         .authorization = s->authorization,
         .certified = g->served.tls != NULL ? grpc_certified_name(s->call, s->arena) : NULL,
-        .address = grpc_caller_address(s->call, s->arena)};
+        .address = s->address};
     uint64_t began_ns = loop_now_ns(g->loop);
     fiber_set_deadline(f, s->deadline_ns);
     struct status *st = fiber_check(f);
@@ -864,6 +894,11 @@ static struct grpc_stream *stream_create(struct slot *slot)
     s->call = slot->call;
     s->deadline_ns = deadline_of(g->loop, slot->deadline);
     s->authorization = authorization_of(slot, arena);
+    s->address = grpc_caller_address(s->call, arena);
+    s->peer_port = grpc_arrivals_port(s->address);
+    grpc_arrivals_add_message(
+        s->peer_port, (s->authorization != NULL ? strlen(s->authorization) : 0) +
+                          (slot->payload != NULL ? grpc_byte_buffer_length(slot->payload) : 0));
     s->flush.run = flush_run;
     list_push_back(&g->streams, &s->link);
     metric_add(g->accepted, 1);
@@ -900,6 +935,7 @@ static void accept_call(struct slot *slot)
 {
     struct method *m = slot->method;
     struct grpc_front *g = m->front;
+    fit_quota(g);
     if (m->kind == METHOD_RAW) {
         if (m->accept == NULL) {
             refuse_raw(slot);
@@ -917,7 +953,7 @@ static void accept_call(struct slot *slot)
                          "Try again, or use another node.");
     } else if (m->request != NULL) {
         st = slot->payload == NULL ? status_new(INVALID, "%s was called without a message", m->name)
-                                   : unpack(g, m->request, s->arena, slot->payload, &s->request);
+                                   : unpack(s, m->request, s->arena, slot->payload, &s->request);
     }
     if (st != NULL) {
         stream_finish(s, st);

@@ -30,6 +30,7 @@
 #include "grpc_hub.h"
 
 #include "base/check.h"
+#include "base/files/shortage.h"
 #include "base/loop/system_clock.h"
 #include "base/loop_uv.h"
 #include "base/low_latency.h"
@@ -555,7 +556,7 @@ struct grpc_hub *grpc_hub_get(struct loop *l)
     h->queue = grpc_completion_queue_create_for_next(NULL);
     list_push_back(&hubs, &h->link);
     pthread_mutex_unlock(&hubs_lock);
-    if (pthread_create(&h->thread, NULL, hub_main, h) != 0) {
+    if (shortage_pthread_create(&h->thread, NULL, hub_main, h) != 0) {
         fatal("could not start the gRPC queue thread");
     }
     return h;

@@ -32,6 +32,7 @@
  * 3. Nothing is called back from inside send() and is_connected().
  */
 #include "api/channels.h"
+#include "api/grpc_arrivals.h"
 #include "base/check.h"
 #include "base/log.h"
 #include "base/long_bytes.h"
@@ -660,6 +661,9 @@ static void refuse(struct node_stream *s, const struct status *why)
 
 static struct node_peer *admit(struct node_stream *s, const struct rpc_wire_hello *hello)
 {
+    char *address = grpc_call_get_peer(s->call);
+    grpc_arrivals_add_node(grpc_arrivals_port(address));
+    gpr_free(address);
     struct node_peer *p = peer_get(s->owner, hello->node_id);
     if (p->in != NULL) {
         stream_break(p->in);

@@ -523,8 +523,10 @@ bool grpc_sync_is_broken(const struct grpc_sync_stream *s)
 static struct status *outcome(struct grpc_sync_stream *s)
 {
     struct status *st = grpc_outcome(s->code, &s->text, &s->trailing);
-    bool is_refusal =
-        s->code == GRPC_STATUS_UNIMPLEMENTED || s->code == GRPC_STATUS_RESOURCE_EXHAUSTED;
+    /* A server that is short of memory resets any stream, also one whose statement has begun. */
+    bool is_reset = st != NULL && strstr(st->message, "RST_STREAM") != NULL;
+    bool is_refusal = s->code == GRPC_STATUS_UNIMPLEMENTED ||
+                      (s->code == GRPC_STATUS_RESOURCE_EXHAUSTED && !is_reset);
     s->is_broken = st != NULL && (s->is_duplex || !is_refusal);
     for (size_t i = 0; i < s->trailing.count; i++) {
         struct slice key = grpc_view(&s->trailing.metadata[i].key);

@@ -25,6 +25,7 @@
 #include "base/loops.h"
 #include "base/mem.h"
 #include "base/metrics.h"
+#include "base/net/descriptors.h"
 #include "base/tcp.h"
 
 #include <pthread.h>
@@ -385,7 +386,7 @@ static void inlet_read(void *ctx, struct slice bytes)
 /* The connection is counted already. */
 static void inlet_open(struct link_tcp *l, struct tcp *stream)
 {
-    if (l->lobby.count >= LOBBY_MAX) {
+    if (l->lobby.count >= descriptors_for_lobby(LOBBY_MAX, tcp_is_scarce(stream))) {
         metric_add(l->refused, 1);
         inlet_close(CONTAINER_OF(lobby_evict(&l->lobby), struct inlet, seat));
     }

@@ -13,6 +13,7 @@
 #include "base/loop/system_clock.h"
 #include "base/mem.h"
 #include "base/metrics.h"
+#include "base/net/descriptors.h"
 #include "base/net/proxy_header.h"
 #include "base/tcp.h"
 #include "base/text_file.h"
@@ -134,12 +135,14 @@ static void on_connection(void *cls, struct MHD_Connection *c, void **context,
         mem_free(client);
         return;
     }
-    while (h->lobby.count >= LOBBY_MAX) { /* The library closes it when it reads the end. */
+    int fd = MHD_get_connection_info(c, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd;
+    uint32_t most = descriptors_for_lobby(LOBBY_MAX, descriptors_are_scarce(fd));
+    while (h->lobby.count >= most) { /* The library closes it when it reads the end. */
         (void)shutdown(CONTAINER_OF(lobby_evict(&h->lobby), struct http_client, seat)->fd,
                        SHUT_RDWR);
     }
     client = *context = MEM_NEW(struct http_client);
-    client->fd = MHD_get_connection_info(c, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd;
+    client->fd = fd;
     lobby_enter(&h->lobby, &client->seat, host_of(c));
     if (is_from_proxy(h, c)) {
         skip_proxy_header(client->fd);

@@ -1,6 +1,7 @@
 /* See machine.h. */
 #include "machine.h"
 
+#include "base/files/shortage.h"
 #include "base/scoped.h"
 
 #include <dirent.h>
@@ -34,7 +35,7 @@ static void add_text(struct sources *s, const char *text)
 static void add_file(struct sources *s, const char *path)
 {
     char text[SOURCE_BYTES_MAX + 1] = "";
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    int fd = shortage_open(path, O_RDONLY | O_CLOEXEC, 0);
     if (fd < 0 || read(fd, text, SOURCE_BYTES_MAX) < 0) {
         note_failure(s, path);
     } else {
@@ -48,7 +49,7 @@ static void add_file(struct sources *s, const char *path)
 /* Bridges, tunnels and the interfaces of containers have no device. They come and go. */
 static void add_interfaces(struct sources *s, struct arena *a, const char *folder)
 {
-    DIR *dir = opendir(folder);
+    DIR *dir = shortage_opendir(folder);
     if (dir == NULL) {
         note_failure(s, folder);
         return;

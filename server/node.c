@@ -375,7 +375,7 @@ static struct status *start_sdk_front(struct node *n)
     if (c->sdk_port != 0 && c->role_router) {
         TRY(named("ports.sdk", grpc_front_create_secure(n->loop, c->listen, c->sdk_port, c->tls,
                                                         &n->sdk_front)));
-        sockets_limit_port(grpc_front_port(n->sdk_front));
+        sockets_mark_port(grpc_front_port(n->sdk_front), PORT_GRPC);
         grpc_sql_serve(n->sdk_front);
         health_tell(n);
         grpc_front_start(n->sdk_front);
@@ -589,11 +589,13 @@ static struct status *start_listening(struct node *n)
     const struct config *c = n->config;
     n->console = console_create(n);
     if (c->http_port != 0) {
+        sockets_mark_port(c->http_port, PORT_HTTP);
         TRY(named("ports.http", http_create(c, console_gateway(n->console), &n->http)));
     }
     TRY(named("ports.grpc",
               grpc_front_create_secure(n->loop, c->listen, c->grpc_port, c->tls, &n->front)));
-    sockets_limit_port(grpc_front_port(n->front));
+    sockets_mark_port(grpc_front_port(n->front), PORT_GRPC);
+    sockets_mark_port(c->raft_port, PORT_RAFT);
     TRY(security_start(n));
     n->process = loop_random(n->loop) | 1;
     formation_serve(n->front, &n->identity, c, n->process, rejoin_is_due(n));

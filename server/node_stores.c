@@ -3,6 +3,7 @@
 
 #include "base/disk/encryption.h"
 #include "base/disk_sync.h"
+#include "base/files/shortage.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/order.h"
@@ -64,7 +65,7 @@ static struct status *file_error(const char *what, const char *path)
 
 struct status *node_stores_sync_directory(const char *path)
 {
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    int fd = shortage_open(path, O_RDONLY | O_CLOEXEC, 0);
     struct status *st = fd < 0 || fsync(fd) != 0 ? file_error("sync", path) : NULL;
     if (fd >= 0) {
         close(fd);
@@ -91,7 +92,10 @@ static int remove_entry(const char *path, const struct stat *info, int kind, str
 struct status *node_stores_remove_directory(const char *path)
 {
     enum { OPEN_FOLDERS_MAX = 4 };
-    bool is_gone = nftw(path, remove_entry, OPEN_FOLDERS_MAX, FTW_DEPTH | FTW_PHYS) == 0;
+    bool is_gone;
+    do {
+        is_gone = nftw(path, remove_entry, OPEN_FOLDERS_MAX, FTW_DEPTH | FTW_PHYS) == 0;
+    } while (!is_gone && shortage_await(errno, "remove a directory"));
     return is_gone || errno == ENOENT ? NULL : file_error("remove", path);
 }
 
@@ -126,7 +130,7 @@ static struct status *find_newest_manifest(const char *folder, uint64_t *out)
 {
     static const char prefix[] = "MANIFEST-";
     struct dirent **names = NULL;
-    int count = scandir(folder, &names, NULL, NULL);
+    int count = shortage_scandir(folder, &names);
     if (count < 0) {
         return errno == ENOENT ? NULL : file_error("list", folder);
     }

@@ -2,6 +2,7 @@
 #include "security.h"
 
 #include "api/pb.h"
+#include "base/files/shortage.h"
 #include "base/log.h"
 #include "base/loop/host_clock.h"
 #include "base/mem.h"
@@ -171,7 +172,7 @@ struct status *security_start(struct node *n)
         return NULL;
     }
     char *path = mem_printf("%s/" MARK, n->config->data_dir);
-    int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+    int fd = shortage_open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
     struct status *st = fd < 0 || close(fd) != 0
                             ? status_new(IO, "cannot write \"%s\": %s", path, strerror(errno))
                             : NULL;

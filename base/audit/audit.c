@@ -5,6 +5,7 @@
 #include "audit_spool.h"
 #include "base/check.h"
 #include "base/fiber.h"
+#include "base/files/shortage.h"
 #include "base/log.h"
 #include "base/loop/system_clock.h"
 #include "base/mem.h"
@@ -231,8 +232,8 @@ struct audit *audit_create(const char *dir, uint64_t node_id, const struct audit
     pthread_cond_init(&a->copied, NULL);
     pthread_mutex_init(&a->lock, NULL);
     pthread_mutex_init(&a->spool_lock, NULL);
-    int error = pthread_create(&a->thread, NULL, writer_main, a);
-    error = error != 0 ? error : pthread_create(&a->copier, NULL, copier_main, a);
+    int error = shortage_pthread_create(&a->thread, NULL, writer_main, a);
+    error = error != 0 ? error : shortage_pthread_create(&a->copier, NULL, copier_main, a);
     ASSERT_MSG(error == 0, "no thread for the audit log: %s", strerror(error));
     (void)pthread_setname_np(a->thread, "audit");
     (void)pthread_setname_np(a->copier, "audit");

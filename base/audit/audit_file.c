@@ -2,6 +2,7 @@
 #include "audit_file.h"
 
 #include "base/check.h"
+#include "base/files/shortage.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/scoped.h"
@@ -75,7 +76,7 @@ static struct status *failed(const char *verb, const char *path)
 static int head_open(const char *log_path, int flags)
 {
     char *path = mem_printf("%.*shead", (int)(strlen(log_path) - LEN("log")), log_path);
-    int fd = open(path, flags | O_CLOEXEC, 0640);
+    int fd = shortage_open(path, flags | O_CLOEXEC, 0640);
     mem_free(path);
     return fd;
 }

@@ -16,6 +16,7 @@
 
 #include "base/buf.h"
 #include "base/disk/space.h"
+#include "base/files/shortage.h"
 #include "base/list.h"
 #include "base/mem.h"
 #include "disk_read.h"
@@ -66,8 +67,12 @@ bool disk_file_is_damage(int error)
 
 static int read_stored(const struct disk_file *f, uint64_t offset, size_t len, uint8_t *out)
 {
-    return f->is_direct ? disk_read_direct(f->fd, offset, len, out)
-                        : disk_read(f->fd, offset, len, out);
+    int error;
+    do {
+        error = f->is_direct ? disk_read_direct(f->fd, offset, len, out)
+                             : disk_read(f->fd, offset, len, out);
+    } while (error != 0 && shortage_await(error, "read a file"));
+    return error;
 }
 
 /* ---- opening and closing ---- */
@@ -132,8 +137,9 @@ static int open_reader(const char *path, bool is_direct, struct disk_file **out)
 {
     struct disk_file *f = NULL;
     /* Otherwise each read checks the time of the last access. Only the file's owner may ask for that. */
-    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOATIME);
-    int error = adopt(fd < 0 && errno == EPERM ? open(path, O_RDONLY | O_CLOEXEC) : fd, false, &f);
+    int fd = shortage_open(path, O_RDONLY | O_CLOEXEC | O_NOATIME, 0);
+    int error = adopt(fd < 0 && errno == EPERM ? shortage_open(path, O_RDONLY | O_CLOEXEC, 0) : fd,
+                      false, &f);
     if (f == NULL) {
         return error;
     }
@@ -168,9 +174,9 @@ static int create(const char *path, struct disk_file **out)
 {
     const int flags = O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC;
     pthread_rwlock_rdlock(&names);
-    int fd = open(path, flags, 0644);
+    int fd = shortage_open(path, flags, 0644);
     if (fd < 0 && errno == EEXIST && unlink(path) == 0) {
-        fd = open(path, flags, 0644);
+        fd = shortage_open(path, flags, 0644);
     }
     int error = adopt(fd, true, out);
     pthread_rwlock_unlock(&names);
@@ -204,7 +210,7 @@ int disk_file_create(const char *path, unsigned flags, struct disk_file **out)
 int disk_file_rename(const char *from, const char *to)
 {
     pthread_rwlock_rdlock(&names);
-    int error = rename(from, to) == 0 ? 0 : errno;
+    int error = shortage_rename(from, to) == 0 ? 0 : errno;
     pthread_rwlock_unlock(&names);
     return error;
 }
@@ -257,7 +263,8 @@ static int write_all(const struct disk_file *f, const uint8_t *data, size_t len)
         if (n > 0) {
             data += n;
             len -= (size_t)n;
-        } else if (error != EINTR && !gets_space(f->flags, error, len, is_first_try)) {
+        } else if (error != EINTR && !shortage_await(error, "write to a file") &&
+                   !gets_space(f->flags, error, len, is_first_try)) {
             return error;
         }
         is_first_try = n > 0;
@@ -381,7 +388,7 @@ int disk_file_replace(struct disk_file *old, const char *path, const char *copy_
     if (stat(path, &info) != 0 || info.st_dev != old->device || info.st_ino != old->inode ||
         !disk_file_may_be_replaced(old)) {
         error = ENOENT;
-    } else if (rename(copy_path, path) != 0) {
+    } else if (shortage_rename(copy_path, path) != 0) {
         error = errno;
     }
     pthread_rwlock_unlock(&names);

@@ -2,6 +2,7 @@
 #include "disk_space.h"
 
 #include "base/check.h"
+#include "base/files/shortage.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/order.h"
@@ -251,7 +252,7 @@ struct space_figures space_measure(void)
 static int resize_ballast(uint64_t bytes)
 {
     uint64_t before = account.ballast;
-    int fd = open(account.ballast_path, O_WRONLY | O_CREAT | O_CLOEXEC, S_IRUSR | S_IWUSR);
+    int fd = shortage_open(account.ballast_path, O_WRONLY | O_CREAT | O_CLOEXEC, S_IRUSR | S_IWUSR);
     if (fd < 0) {
         return errno;
     }

@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "base/failpoint.h"
+#include "base/files/shortage.h"
 #include "base/log.h"
 #include "base/loop/system_clock.h"
 #include "base/metrics.h"
@@ -199,8 +200,8 @@ void disk_watch_start(const char *data_dir, uint32_t election_ms)
     sigset_t all, old;
     sigfillset(&all);
     pthread_sigmask(SIG_SETMASK, &all, &old);
-    int error = pthread_create(&watch.ticker, NULL, ticker_main, NULL);
-    error = error != 0 ? error : pthread_create(&watch.prober, NULL, prober_main, NULL);
+    int error = shortage_pthread_create(&watch.ticker, NULL, ticker_main, NULL);
+    error = error != 0 ? error : shortage_pthread_create(&watch.prober, NULL, prober_main, NULL);
     pthread_sigmask(SIG_SETMASK, &old, NULL);
     if (error != 0) {
         fatal("could not start the thread that watches the disk: %s", strerror(error));

@@ -2,6 +2,7 @@
 #include "fs.h"
 
 #include "base/disk_sync.h"
+#include "base/files/shortage.h"
 #include "base/mem.h"
 
 #include <errno.h>
@@ -21,7 +22,7 @@ struct status *fs_make_dirs(const char *path)
         }
         char kept = *p;
         *p = '\0';
-        if (mkdir(part, 0750) != 0 && errno != EEXIST) {
+        if (shortage_mkdir(part, 0750) != 0 && errno != EEXIST) {
             enum status_code code = errno == ENOSPC ? STATUS_LIMIT : STATUS_IO;
             st = status_make(__FILE__, __LINE__, code, code == STATUS_LIMIT ? "53100" : NULL,
                              "could not create the directory \"%s\": %s", part, strerror(errno));
@@ -42,7 +43,7 @@ bool fs_sync(int fd)
 
 bool fs_sync_dir(const char *path)
 {
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    int fd = shortage_open(path, O_RDONLY | O_CLOEXEC, 0);
     if (fd < 0) {
         return false;
     }
@@ -54,7 +55,7 @@ bool fs_sync_dir(const char *path)
 
 bool fs_make_durable_dir(const char *path)
 {
-    if (mkdir(path, 0750) != 0 && errno != EEXIST) {
+    if (shortage_mkdir(path, 0750) != 0 && errno != EEXIST) {
         return false;
     }
     char *above = mem_printf("%s/..", path);

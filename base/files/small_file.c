@@ -5,6 +5,7 @@
 #include "base/disk/damage.h"
 #include "base/disk/file.h"
 #include "base/disk/space.h"
+#include "base/files/shortage.h"
 #include "base/mem.h"
 #include "base/scoped.h"
 #include "base/store/mirror.h"
@@ -82,7 +83,7 @@ static struct status *replace(const struct side *s, struct slice content)
     if (s->is_copy && !fs_make_durable_dir(s->folder)) {
         return small_file_error("cannot create directory", s->folder);
     }
-    int fd = open(temporary, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, S_IRUSR | S_IWUSR);
+    int fd = shortage_open(temporary, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, S_IRUSR | S_IWUSR);
     bool is_written = fd >= 0 && fs_write_all(fd, content.data, content.len) &&
                       (bug_on(BUG_KEYS_NO_SYNC) || fs_sync(fd));
     struct status *st = is_written ? NULL : small_file_error("cannot write", temporary);
@@ -90,7 +91,8 @@ static struct status *replace(const struct side *s, struct slice content)
         close(fd);
     }
     TRY(st);
-    return rename(temporary, s->path) == 0 ? NULL : small_file_error("cannot replace", s->path);
+    return shortage_rename(temporary, s->path) == 0 ? NULL
+                                                    : small_file_error("cannot replace", s->path);
 }
 
 static struct status *sync_name(const struct side *s)

@@ -14,6 +14,7 @@
 #include "base/loops.h"
 #include "base/mem.h"
 #include "base/metrics.h"
+#include "base/net/descriptors.h"
 #include "keyring.h"
 #include "memory/account_internal.h"
 
@@ -65,6 +66,11 @@ static int disk_make_room(struct temp_file *t, size_t size)
         t->fd = open(t->space->path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
         if (t->fd < 0 || unlink(t->space->path) != 0) {
             return errno;
+        }
+        if ((size_t)t->fd >= descriptors_ceiling(DESCRIPTORS_FOR_SERVICES)) {
+            close(t->fd);
+            t->fd = -1;
+            return EMFILE;
         }
     }
     return space_available(SPACE_TEMPORARY) < size ? ENOSPC : 0;

@@ -16,6 +16,7 @@
 
 #include "base/check.h"
 #include "base/crash/crash.h"
+#include "base/files/shortage.h"
 #include "base/low_latency.h"
 #include "base/mem.h"
 #include "base/metrics.h"
@@ -412,7 +413,7 @@ static struct worker *op_worker_create(struct loop *l, const char *name)
     sigfillset(&all);
     crash_allow_signals(&all);
     pthread_sigmask(SIG_SETMASK, &all, &old);
-    int rc = pthread_create(&w->thread, &attr, worker_main, w);
+    int rc = shortage_pthread_create(&w->thread, &attr, worker_main, w);
     pthread_sigmask(SIG_SETMASK, &old, NULL);
     pthread_attr_destroy(&attr);
     if (rc != 0) {
@@ -490,9 +491,15 @@ struct loop *loop_uv_create(void)
     list_head_init(&u->yielded);
     list_head_init(&u->last);
     list_head_init(&u->outbox.streams);
-    must(uv_loop_init(&u->uv), "start an event loop");
+    int rc;
+    do {
+        rc = uv_loop_init(&u->uv);
+    } while (shortage_await(-rc, "start an event loop"));
+    must(rc, "start an event loop");
     must(uv_timer_init(&u->uv, &u->timer), "make a timer");
-    u->wake_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+    do {
+        u->wake_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+    } while (u->wake_fd < 0 && shortage_await(errno, "start an event loop"));
     must(u->wake_fd < 0 ? -errno : uv_poll_init(&u->uv, &u->wake, u->wake_fd),
          "make a wake-up handle");
     must(uv_poll_start(&u->wake, UV_READABLE, wake_cb), "watch a wake-up handle");
@@ -609,7 +616,7 @@ static void thread_run(void *ctx, struct loop *l)
     pthread_attr_t attr;
     pthread_attr_init(&attr);
     pthread_attr_setstacksize(&attr, LOOP_STACK_BYTES);
-    int rc = pthread_create(&uv_of(l)->thread, &attr, thread_main, uv_of(l));
+    int rc = shortage_pthread_create(&uv_of(l)->thread, &attr, thread_main, uv_of(l));
     pthread_attr_destroy(&attr);
     if (rc != 0) {
         fatal("could not start the thread of loop %u: %s", l->index, strerror(rc));

@@ -20,6 +20,7 @@
 #include "base/check.h"
 #include "base/loop_uv.h"
 #include "base/mem.h"
+#include "base/net/descriptors.h"
 #include "base/net/name_lookup.h"
 #include "outbox.h"
 
@@ -768,26 +769,10 @@ const struct tls_facts *tcp_tls(const struct tcp *t)
 
 /* ---- descriptors ---- */
 
-/* LevelDB keeps a fifth of the limit open at most; the rest is for logs, other nodes and gRPC. */
-#define DESCRIPTORS_KEPT 100u
-
-static size_t descriptor_limit(void)
-{
-    struct rlimit r;
-    return getrlimit(RLIMIT_NOFILE, &r) == 0 && r.rlim_cur != RLIM_INFINITY ? r.rlim_cur : INT_MAX;
-}
-
-size_t tcp_most_clients(void)
-{
-    size_t limit = descriptor_limit(), kept = limit / 5 + DESCRIPTORS_KEPT;
-    return limit > kept ? limit - kept : 0;
-}
-
-/* The kernel gives the lowest free number: it tells how many are in use. */
 bool tcp_is_scarce(const struct tcp *t)
 {
     uv_os_fd_t fd;
-    return uv_fileno((const uv_handle_t *)&t->handle, &fd) == 0 && (size_t)fd >= tcp_most_clients();
+    return uv_fileno((const uv_handle_t *)&t->handle, &fd) == 0 && descriptors_are_scarce(fd);
 }
 
 void tcp_raise_limit(void)
@@ -856,6 +841,13 @@ struct status *tcp_detach(struct tcp *t, struct tcp_detached *out)
     t->tls = NULL;
     t->is_closing = true;
     close_handle(t);
+    /* The copy must not stay beyond the budget of its port, so it takes the number that is free now. */
+    bool is_beyond = (size_t)copy >= descriptors_ceiling(DESCRIPTORS_FOR_CLIENTS);
+    int lower = is_beyond ? fcntl(copy, F_DUPFD_CLOEXEC, 0) : -1;
+    if (lower >= 0) {
+        close(lower < copy ? copy : lower);
+        out->fd = lower < copy ? lower : copy;
+    }
     return NULL;
 }
 

@@ -223,7 +223,7 @@ static void rotate(struct log_file *f, uint32_t keep)
 {
     close(f->fd);
     (void)fs_rotate(f->path, keep);
-    f->fd = open(f->path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0640);
+    f->fd = -1;
     f->size = 0;
 }
 
@@ -231,6 +231,10 @@ static void file_write(struct log_file *f, const struct log_settings *s, struct 
 {
     if (f->fd >= 0 && f->size > 0 && f->size + text.len > s->rotate_bytes) {
         rotate(f, s->keep);
+    }
+    if (f->fd < 0 &&
+        f->path != NULL) { /* If it fails, as for lack of descriptors, the next line tries again. */
+        f->fd = open(f->path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0640);
     }
     if (f->fd < 0 || !fs_write_all(f->fd, text.data, text.len)) {
         metric_add(lost_lines(), 1);

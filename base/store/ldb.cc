@@ -22,6 +22,7 @@ extern "C" {
 #include "base/buf.h"
 #include "base/disk/file.h"
 #include "base/disk/space.h"
+#include "base/files/shortage.h"
 #include "base/mem.h"
 #include "base/store_bounds.h"
 #include "files/keyring.h"
@@ -188,6 +189,18 @@ struct InfoLog : leveldb::Logger {
     }
 };
 
+/* For the calls of the library's own environment, which leave their cause in errno. */
+Status despite_shortage(const char *what, auto call)
+{
+    for (;;) {
+        errno = 0;
+        Status s = call();
+        if (s.ok() || !shortage_await(errno, what)) {
+            return s;
+        }
+    }
+}
+
 struct Env : leveldb::EnvWrapper {
     ldb_env *env = nullptr;
     store_inspection *inspection = nullptr;
@@ -200,10 +213,15 @@ struct Env : leveldb::EnvWrapper {
     {
         ldb_env_schedule(env, function, arg);
     }
+    Status GetChildren(const std::string &dir, std::vector<std::string> *out) override
+    {
+        return despite_shortage("list a directory",
+                                [&] { return EnvWrapper::GetChildren(dir, out); });
+    }
     /* The inspection holds only while no other process can write, and the library locks first. */
     Status LockFile(const std::string &path, leveldb::FileLock **out) override
     {
-        Status s = EnvWrapper::LockFile(path, out);
+        Status s = despite_shortage("open a file", [&] { return EnvWrapper::LockFile(path, out); });
         return !s.ok() || store_inspection_run(inspection) ? s : Status::Corruption(path);
     }
     Status NewSequentialFile(const std::string &path, leveldb::SequentialFile **out) override

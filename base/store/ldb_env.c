@@ -11,6 +11,7 @@
 #include "base/disk/damage.h"
 #include "base/disk/file.h"
 #include "base/disk_sync.h"
+#include "base/files/shortage.h"
 #include "base/list.h"
 #include "base/mem.h"
 #include "base/metrics.h"
@@ -411,8 +412,8 @@ struct ldb_env *ldb_env_create(const char *dir, const struct ldb_env_options *o)
     sigset_t all, old;
     sigfillset(&all);
     pthread_sigmask(SIG_SETMASK, &all, &old);
-    int error = pthread_create(&e->background, NULL, background_main, e);
-    error = error != 0 ? error : pthread_create(&e->remover, NULL, remover_main, e);
+    int error = shortage_pthread_create(&e->background, NULL, background_main, e);
+    error = error != 0 ? error : shortage_pthread_create(&e->remover, NULL, remover_main, e);
     pthread_sigmask(SIG_SETMASK, &old, NULL);
     if (error != 0) {
         fatal("could not start the thread of a store: %s", strerror(error));

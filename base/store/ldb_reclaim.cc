@@ -19,6 +19,7 @@
 extern "C" {
 #include "base/buggify.h"
 #include "base/disk/space.h"
+#include "base/files/shortage.h"
 #include "base/loop/system_clock.h"
 #include "ldb_batch.h"
 #include "ldb_env.h"
@@ -74,7 +75,7 @@ void WholeFiles::wake_reclaimer()
     sigset_t old;
     sigfillset(&all);
     pthread_sigmask(SIG_SETMASK, &all, &old);
-    int error = pthread_create(&reclaimer_, nullptr, run, this);
+    int error = shortage_pthread_create(&reclaimer_, nullptr, run, this);
     pthread_sigmask(SIG_SETMASK, &old, nullptr);
     if (error != 0) {
         fatal("could not start the thread of a store: %s", strerror(error));

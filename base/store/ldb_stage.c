@@ -2,6 +2,7 @@
 #include "ldb_stage.h"
 
 #include "base/buf.h"
+#include "base/files/shortage.h"
 #include "base/mem.h"
 #include "files/fs.h"
 #include "ldb_env.h"
@@ -43,8 +44,9 @@ int ldb_stage_begin(struct ldb_env *e, const char *store, uint64_t id, uint32_t 
     char *folder = ldb_stage_folder(store, id);
     char *path = ldb_stage_path(store, id, number);
     struct ldb_file *file = NULL;
-    int error =
-        number == 0 && mkdir(folder, S_IRWXU) != 0 ? errno : ldb_file_create(e, path, &file);
+    int error = number == 0 && shortage_mkdir(folder, S_IRWXU) != 0
+                    ? errno
+                    : ldb_file_create(e, path, &file);
     mem_free(folder);
     mem_free(path);
     if (error == 0) {
@@ -106,7 +108,7 @@ static int unless_gone(bool is_ok)
 
 static int remove_folder(const char *folder)
 {
-    DIR *dir = opendir(folder);
+    DIR *dir = shortage_opendir(folder);
     int error = unless_gone(dir != NULL);
     if (dir != NULL) {
         for (const struct dirent *e = readdir(dir); e != NULL && error == 0; e = readdir(dir)) {
@@ -151,11 +153,11 @@ int ldb_stage_link(const char *from, const char *to)
     if (errno != EPERM && errno != EOPNOTSUPP && errno != ENOSYS) {
         return errno;
     }
-    int source = open(from, O_RDONLY | O_CLOEXEC);
+    int source = shortage_open(from, O_RDONLY | O_CLOEXEC, 0);
     if (source < 0) {
         return errno;
     }
-    int copy = open(to, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, S_IRUSR | S_IWUSR);
+    int copy = shortage_open(to, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, S_IRUSR | S_IWUSR);
     int error = copy < 0 ? errno : copy_bytes(source, copy);
     close(source);
     if (copy >= 0) {

@@ -13,6 +13,7 @@
 #include "base/disk/file.h"
 #include "base/disk/space.h"
 #include "base/disk_sync.h"
+#include "base/files/shortage.h"
 #include "base/list.h"
 #include "base/mem.h"
 #include "base/scoped.h"
@@ -98,7 +99,7 @@ static bool is_folder(const struct dirent *e, const char *path)
 /* NOLINTNEXTLINE(misc-no-recursion): FOLDER_DEPTH_MAX ends it. */
 static struct status *walk(const char *dir, int depth, visit_fn visit, void *ctx)
 {
-    DIR *d = opendir(dir);
+    DIR *d = shortage_opendir(dir);
     if (d == NULL) {
         return errno == ENOENT ? NULL : file_error("read", dir, errno);
     }

@@ -3,6 +3,7 @@
 
 #include "base/disk/damage.h"
 #include "base/disk/file.h"
+#include "base/files/shortage.h"
 #include "base/log.h"
 #include "base/order.h"
 #include "base/scoped.h"
@@ -164,7 +165,7 @@ static void note_name(struct store_inspection *x, int side, const char *name)
 static struct status *list_files(struct store_inspection *x, int side, const char *dir)
 {
     struct dirent **names = NULL;
-    int count = scandir(dir, &names, NULL, NULL);
+    int count = shortage_scandir(dir, &names);
     if (count < 0) {
         return errno == ENOENT ? NULL : store_file_error(dir, errno);
     }
@@ -642,7 +643,7 @@ void store_inspection_opened(const struct store_inspection *x)
     if (x->is_replayed && !x->has_mark) { /* Without the mark, a start only refuses more. */
         SCOPED_ARENA(a);
         const char *path = arena_printf(a, "%s/%s", x->dir, MARK_NAME);
-        int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0644);
+        int fd = shortage_open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0644);
         if (fd < 0 || close(fd) != 0) {
             LOGW("store", "could not create \"%s\": %s", path, strerror(errno));
         }

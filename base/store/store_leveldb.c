@@ -15,6 +15,7 @@
 #include "base/disk/space.h"
 #include "base/disk/watch.h"
 #include "base/failpoint.h"
+#include "base/files/shortage.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/metrics.h"
@@ -160,7 +161,7 @@ static struct metric *counter(const struct store_options *o, const char *to)
     return m;
 }
 
-/* The two stores share a fifth of the limit: tcp.c. */
+/* The two stores share a fifth of the limit: base/net/descriptors.h. */
 static size_t descriptors(const struct store_options *o)
 {
     struct rlimit r;
@@ -199,7 +200,7 @@ static bool is_locked(const char *path)
 {
     SCOPED_ARENA(a);
     struct flock lock = {.l_type = F_WRLCK};
-    int fd = open(arena_printf(a, "%s/LOCK", path), O_RDONLY | O_CLOEXEC);
+    int fd = shortage_open(arena_printf(a, "%s/LOCK", path), O_RDONLY | O_CLOEXEC, 0);
     if (fd < 0) {
         return false;
     }

@@ -14,6 +14,7 @@
 #include "base/disk/damage.h"
 #include "base/disk/file.h"
 #include "base/disk/space.h"
+#include "base/files/shortage.h"
 #include "base/log.h"
 #include "base/loop/system_clock.h"
 #include "base/mem.h"
@@ -202,7 +203,7 @@ const char *store_mirror_forget(struct store_mirror *m, struct arena *a, const c
 struct status *store_mirror_sweep(struct store_mirror *m, uint64_t first_log, uint64_t manifest)
 {
     SCOPED_ARENA(a);
-    DIR *d = opendir(m->folder);
+    DIR *d = shortage_opendir(m->folder);
     if (d == NULL) {
         return errno == ENOENT ? NULL : store_file_error(m->folder, errno);
     }
@@ -462,7 +463,8 @@ static int note_length(const struct store_mirror *m, const struct expected *log)
     set_u64(note, log->number);
     set_u64(note + sizeof(uint64_t), log->sides[STORE_MIRROR].bytes);
     set_u32(note + NOTE_BYTES - CRC, store_crc_masked(note, NOTE_BYTES - CRC));
-    int fd = open(arena_printf(a, "%s/" NOTE_NAME, m->dir), O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+    int fd = shortage_open(arena_printf(a, "%s/" NOTE_NAME, m->dir), O_WRONLY | O_CREAT | O_CLOEXEC,
+                           0600);
     errno = fd < 0 ? errno : ENOSPC; /* A short write sets none. */
     int error = fd >= 0 && write(fd, note, sizeof(note)) == (ssize_t)sizeof(note) ? 0 : errno;
     if (fd >= 0) {
@@ -475,7 +477,7 @@ struct store_synced_log store_mirror_read_note(const char *dir)
 {
     SCOPED_ARENA(a);
     uint8_t note[NOTE_BYTES];
-    int fd = open(arena_printf(a, "%s/" NOTE_NAME, dir), O_RDONLY | O_CLOEXEC);
+    int fd = shortage_open(arena_printf(a, "%s/" NOTE_NAME, dir), O_RDONLY | O_CLOEXEC, 0);
     bool is_valid = fd >= 0 && read(fd, note, sizeof(note)) == (ssize_t)sizeof(note) &&
                     get_u32(note + NOTE_BYTES - CRC) == store_crc_masked(note, NOTE_BYTES - CRC);
     if (fd >= 0) {
@@ -526,7 +528,7 @@ static void start_thread(struct store_mirror *m)
     sigset_t all, old;
     sigfillset(&all);
     pthread_sigmask(SIG_SETMASK, &all, &old);
-    int error = pthread_create(&m->thread, NULL, mirror_main, m);
+    int error = shortage_pthread_create(&m->thread, NULL, mirror_main, m);
     pthread_sigmask(SIG_SETMASK, &old, NULL);
     if (error != 0) {
         fatal("could not start the thread of a mirror: %s", strerror(error));

@@ -57,6 +57,33 @@ static void arm_check_timer(struct conn *c)
     }
 }
 
+static void watch_input(struct conn *c)
+{
+    if (c->in.claim.bytes > 0 && !timer_is_armed(&c->input_timer)) {
+        c->recent_bytes = 0;
+        timer_start(c->pg->loop, &c->input_timer, ms_to_ns(SLOW_SENDER_MS));
+    }
+}
+
+/* A slow sender keeps its memory only while others do not need it. */
+static void on_input_timer(struct timer *t)
+{
+    struct conn *c = CONTAINER_OF(t, struct conn, input_timer);
+    bool awaits_client = c->fiber == NULL || c->is_reading;
+    if (awaits_client && c->recent_bytes < SLOW_SENDER_BYTES && incoming_is_crowded(&c->in.claim)) {
+        input_shed(&c->in);
+    }
+    watch_input(c);
+}
+
+/* Whether so much waits behind the running statement that reading stops. */
+static bool is_pipeline_full(const struct conn *c, size_t waiting)
+{
+    return waiting > PIPELINE_BYTES_MAX ||
+           (waiting > INCOMING_SMALL &&
+            (c->phase != PHASE_READY || incoming_is_crowded(&c->in.claim)));
+}
+
 static void refuse_proxy(struct conn *c, const char *problem)
 {
     struct status *st = status_sql(INVALID, "08P01", "the connection from %s %s", c->client, problem);
@@ -119,16 +146,19 @@ static void on_read(void *ctx, struct slice bytes)
     }
     bool is_busy = c->fiber != NULL;
     input_add(&c->in, bytes, is_busy);
+    c->recent_bytes += bytes.len;
     if (!is_busy) {
         if (input_is_ready(&c->in, conn_limit(c))) {
             start_fiber(c);
+        } else {
+            watch_input(c);
         }
         return;
     }
     if (c->is_reading) {
         c->is_reading = false; /* one wake a park */
         fiber_wake(c->fiber);
-    } else if (input_waiting(&c->in) > PIPELINE_BYTES_MAX && !c->is_paused) {
+    } else if (is_pipeline_full(c, input_waiting(&c->in)) && !c->is_paused) {
         c->is_paused = true;
         tcp_pause(c->tcp);
         arm_check_timer(c);
@@ -268,6 +298,7 @@ struct status *conn_read(struct fiber *f, struct conn *c, struct message *out, b
         }
         read_on(c);
         TRY(c->holds_answers ? NULL : conn_flush(f, c));
+        watch_input(c);
         c->is_reading = true;
         struct status *st = fiber_park(f);
         c->is_reading = false;
@@ -283,6 +314,8 @@ bool conn_poll(struct conn *c, struct message *out)
     enum input_result r = input_next(&c->in, conn_limit(c), out);
     if (r == INPUT_MORE) {
         read_on(c);
+    } else if (r == INPUT_TOO_LARGE && out->lacks_memory) {
+        conn_fatal(c, incoming_refusal(out->size));
     } else if (r != INPUT_MESSAGE) {
         conn_fatal(c, status_sql(INVALID, "08P01", "invalid message length"));
     }
@@ -338,7 +371,7 @@ static void work(struct fiber *f, struct conn *c)
         /* The next statement may wait for long, even for the client to act on these answers. */
         bool is_due = c->phase == PHASE_READY && !c->holds_answers && input_waiting(&c->in) > 0;
         (void)status_consume(is_due ? conn_flush(f, c) : conn_flush_some(f, c));
-        if (c->is_paused && input_waiting(&c->in) < PIPELINE_BYTES_MAX / 2) {
+        if (c->is_paused && !is_pipeline_full(c, 2 * input_waiting(&c->in))) {
             read_on(c);
         }
     }
@@ -378,6 +411,7 @@ void conn_leave_loop(struct conn *c)
 {
     timer_stop(&c->timer);
     timer_stop(&c->check_timer);
+    timer_stop(&c->input_timer);
     list_unlink(&c->link);
     c->pg->conn_count--;
     cond_broadcast(&c->pg->conn_ended);
@@ -402,6 +436,7 @@ void conn_lost(struct fiber *f, void *ctx, struct status *st)
     conn_fatal(c, st);
     send_out(c);
     tcp_close(c->tcp);
+    incoming_hold(&c->in.claim, 0); /* or it would keep out other messages for good */
     take_leave(c);
 }
 
@@ -459,6 +494,7 @@ static void conn_run(struct fiber *f, void *arg)
         buf_deinit(&c->out);
     }
     read_on(c);
+    watch_input(c);
     arm_idle_timer(c);
 }
 
@@ -526,24 +562,29 @@ void conn_refuse(struct pgwire *pg, struct tcp *tcp)
 void conn_accept(struct pgwire *pg, struct tcp *tcp)
 {
     metric_add(pg->m_accepted, 1);
-    if (pg->is_closing || (tcp_is_scarce(tcp) && pg->lobby.count == 0)) {
+    if (pg->is_closing || (pg->lobby.count == 0 && tcp_is_scarce(tcp))) {
         conn_refuse(pg, tcp);
     } else {
         spread_connection(pg, tcp);
     }
 }
 
-/* On a full port, a new connection takes the place of one that has not logged in. */
-static void make_room(struct pgwire *pg, const struct tcp *tcp)
+/* On a full port, a new connection takes the place of one that has not logged in. False: there is none. */
+static bool make_room(struct pgwire *pg, const struct tcp *tcp)
 {
+    bool is_scarce = tcp_is_scarce(tcp);
+    if (is_scarce && pg->lobby.count == 0) {
+        return false;
+    }
     bool is_full = pg->lobby.count >= SOCKETS_BEYOND_SESSIONS &&
                    spread_count(pg) >
                        router_config(pg->router)->sql_connections_max + SOCKETS_BEYOND_SESSIONS;
-    if (is_full || (pg->lobby.count > 0 && tcp_is_scarce(tcp))) {
+    if (is_full || is_scarce) {
         conn_terminate(CONTAINER_OF(lobby_evict(&pg->lobby), struct conn, seat),
                        too_many_clients());
         metric_add(pg->m_refused, 1);
     }
+    return true;
 }
 
 static void start_reading(struct conn *c)
@@ -568,7 +609,11 @@ void conn_join_loop(struct conn *c, struct pgwire *pg, struct tcp *tcp)
 
 void conn_start(struct pgwire *pg, struct tcp *tcp)
 {
-    make_room(pg, tcp);
+    if (!make_room(pg, tcp)) {
+        spread_ended(pg, loop_index(pg->loop));
+        conn_refuse(pg, tcp);
+        return;
+    }
     struct conn *c = MEM_NEW(struct conn);
     c->pg = pg;
     c->tcp = tcp;
@@ -576,6 +621,7 @@ void conn_start(struct pgwire *pg, struct tcp *tcp)
     c->awaits_proxy = config_peer_is_proxy(router_config(pg->router), c->client);
     c->timer.fire = on_timer;
     c->check_timer.fire = on_check_timer;
+    c->input_timer.fire = on_input_timer;
     c->where.home = loop_index(pg->loop);
     query_init(c);
     list_push_back(&pg->conns, &c->link);

@@ -9,6 +9,8 @@
 #define LOGIN_TIMEOUT_MS 60000u
 #define PIPELINE_BYTES_MAX                                                                         \
     ((size_t)1 << 20)                       /* waiting while a statement runs: then reading stops */
+#define SLOW_SENDER_MS 1000u                /* A sender is slow if in this time it sends */
+#define SLOW_SENDER_BYTES ((size_t)1 << 20) /* less than this. */
 #define OUT_FLUSH_BYTES ((size_t)64 << 10)  /* results go out in pieces of about this size */
 #define OUT_PENDING_MAX ((size_t)1 << 20)   /* not taken by the kernel: then the statement waits */
 #define IDLE_BUFFER_BYTES ((size_t)4 << 10) /* what an idle connection may keep */

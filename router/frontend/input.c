@@ -1,6 +1,7 @@
 /* Framing: see input.h. */
 #include "input.h"
 
+#include "base/mem.h"
 #include "frontend_limits.h"
 
 static size_t head_left(const struct input *in)
@@ -13,10 +14,17 @@ size_t input_waiting(const struct input *in)
     return head_left(in) + in->tail.len;
 }
 
+/* After the buffers may have changed their sizes. */
+static void recount(struct input *in)
+{
+    incoming_hold(&in->claim, in->head.cap + in->tail.cap);
+}
+
 void input_deinit(struct input *in)
 {
     buf_deinit(&in->head);
     buf_deinit(&in->tail);
+    recount(in);
 }
 
 /* Moves what is left of the head to its front. Nothing may borrow from it. */
@@ -44,6 +52,7 @@ static void join(struct input *in)
     } else {
         compact(in);
         buf_put(&in->head, in->tail.data, in->tail.len);
+        recount(in);
     }
     buf_clear(&in->tail);
 }
@@ -60,6 +69,7 @@ void input_add(struct input *in, struct slice bytes, bool is_busy)
 {
     if (is_busy) {
         buf_put(&in->tail, bytes.data, bytes.len);
+        recount(in);
         return;
     }
     join(in);
@@ -77,7 +87,42 @@ void input_add(struct input *in, struct slice bytes, bool is_busy)
     }
     if (bytes.len > 0) {
         buf_put(&in->head, bytes.data, bytes.len);
+        recount(in);
     }
+}
+
+/* For the message at the head's start, whose header is there. */
+static void begin_skipping(struct input *in, size_t total, bool lacks_memory)
+{
+    const uint8_t *p = in->head.data + in->start;
+    in->is_skipping = true;
+    in->skip = total;
+    in->skipped =
+        (struct message){.type = p[0], .size = get_u32(p + 1), .lacks_memory = lacks_memory};
+}
+
+static void resize_head(struct input *in, size_t cap)
+{
+    in->head.data = mem_realloc(in->head.data, cap);
+    in->head.cap = cap;
+    recount(in);
+}
+
+/* Makes room for all of the incomplete message at the head's start. False: the node has none. */
+static bool reserve(struct input *in, size_t total)
+{
+    if (total > in->head.cap - in->start) {
+        compact(in);
+    }
+    if (total <= in->head.cap) {
+        return true;
+    }
+    if (!incoming_admits(&in->claim, total)) {
+        return false;
+    }
+    /* The read that completes a large message may bring the next ones, which must not double the buffer. */
+    resize_head(in, total > INCOMING_SMALL ? total + INCOMING_SMALL : total);
+    return true;
 }
 
 /* Looks at the header at the head's start. INPUT_MESSAGE: *out_total bytes are all there. */
@@ -93,18 +138,12 @@ static enum input_result look(struct input *in, size_t limit, size_t *out_total)
         return INPUT_BAD;
     }
     size_t total = (size_t)length + header - 4;
-    if (total > limit) {
-        in->is_skipping = true;
-        in->skip = total;
-        in->skipped = (struct message){.type = p[0], .size = length};
+    if (total > limit || (left < total && !reserve(in, total))) {
+        begin_skipping(in, total, total <= limit);
         return INPUT_TOO_LARGE;
     }
     *out_total = total;
-    if (left < total) {
-        buf_reserve(&in->head, total - left);
-        return INPUT_MORE;
-    }
-    return INPUT_MESSAGE;
+    return left < total ? INPUT_MORE : INPUT_MESSAGE;
 }
 
 bool input_is_ready(struct input *in, size_t limit)
@@ -206,6 +245,7 @@ void input_detach(struct input *in, struct buf *out_held)
     *out_held = in->head;
     in->head = rest;
     in->start = 0;
+    recount(in);
 }
 
 void input_trim(struct input *in, size_t keep)
@@ -220,4 +260,20 @@ void input_trim(struct input *in, size_t keep)
     if (in->tail.len == 0 && in->tail.cap > 0) {
         buf_deinit(&in->tail);
     }
+    recount(in);
+}
+
+void input_shed(struct input *in)
+{
+    join(in);
+    if (!in->is_skipping && in->is_typed && head_left(in) >= 5) {
+        size_t total = 1 + (size_t)get_u32(in->head.data + in->start + 1);
+        if (total > INCOMING_SMALL && total > head_left(in)) {
+            begin_skipping(in, total, true);
+        }
+    }
+    skip(in);
+    compact(in);
+    buf_deinit(&in->tail);
+    resize_head(in, in->head.len);
 }

@@ -9,7 +9,8 @@
  *    head:  [taken ...|start  rest of complete or partial messages |
  *    tail:                                                          arrivals while busy]
  *
- * A message above the limit is not stored: its bytes are counted off as they come, then it is
+ * A message above the limit is not stored, nor is one for which the node has no memory
+ * (base/memory/incoming.h): its bytes are counted off as they come, then it is
  * reported once as TOO_LARGE. A length that no client means (below 4, above 1 GB) is BAD: the
  * stream has lost its framing.
  */
@@ -17,11 +18,13 @@
 #define ROUTER_FRONTEND_INPUT_H
 
 #include "base/buf.h"
+#include "base/memory/incoming.h"
 
 struct message {
     uint8_t type; /* 0: a startup packet */
     struct slice body;
     uint32_t size; /* of TOO_LARGE: what its header said */
+    bool lacks_memory; /* of TOO_LARGE: it is within the limit */
 };
 
 enum input_result { INPUT_MORE, INPUT_MESSAGE, INPUT_TOO_LARGE, INPUT_BAD };
@@ -30,6 +33,7 @@ struct input {
     struct buf head;
     size_t start;
     struct buf tail;
+    struct incoming_claim claim; /* for both buffers */
     size_t skip; /* bytes of a too large message still to come */
     struct message skipped;
     bool is_skipping;
@@ -57,5 +61,8 @@ size_t input_waiting(const struct input *in); /* bytes not taken */
 void input_detach(struct input *in, struct buf *out_held);
 /* Gives back memory beyond `keep` bytes when nothing waits. */
 void input_trim(struct input *in, size_t keep);
+/* Gives back the memory that is held for a slow sender. A large message that is incomplete will be reported as
+ * TOO_LARGE. Nothing may borrow from the queue. */
+void input_shed(struct input *in);
 
 #endif

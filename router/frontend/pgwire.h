@@ -62,6 +62,8 @@ struct conn {
     struct timer timer; /* login, or idle in transaction */
     struct timer check_timer; /* while reading is paused: is the client still there? */
     uint64_t check_ms;        /* client_connection_check_interval; 0 = never */
+    struct timer input_timer; /* while the input has a claim: is the client slow? */
+    size_t recent_bytes;      /* received since that timer was started */
     enum conn_phase phase;
     bool is_gone;      /* the peer closed or broke */
     bool is_ending;    /* Terminate or FATAL: the rest of the input is not read */

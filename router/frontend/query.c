@@ -296,6 +296,9 @@ static struct status *sink_copy_read(struct fiber *f, struct sink *s, struct sli
         struct message m;
         bool is_too_large;
         TRY(conn_read(f, c, &m, &is_too_large));
+        if (is_too_large && m.lacks_memory) {
+            return incoming_refusal(m.size);
+        }
         if (is_too_large) {
             return status_hint(
                 status_sql(LIMIT, "54000",
@@ -940,9 +943,12 @@ void query_too_large(struct fiber *f, struct conn *c, const struct message *m)
         return;
     }
     struct status *st =
-        status_hint(status_sql(LIMIT, "54000", "message of %u bytes exceeds the limit of %zu bytes",
-                               m->size, conn_limit(c)),
-                    "Raise sql.statement_mb in the configuration, or send less at once.");
+        m->lacks_memory
+            ? incoming_refusal(m->size)
+            : status_hint(status_sql(LIMIT, "54000",
+                                     "message of %u bytes exceeds the limit of %zu bytes", m->size,
+                                     conn_limit(c)),
+                          "Raise sql.statement_mb in the configuration, or send less at once.");
     switch (m->type) {
     case 'Q':
     case 'F':

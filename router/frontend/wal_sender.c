@@ -366,6 +366,7 @@ static struct status *serve_site(struct fiber *f, struct conn *c)
         TRY(conn_read(f, c, &m, &is_too_large));
         if (is_too_large || m.type != 'd') {
             c->is_ending = true;
+            TRY(is_too_large && m.lacks_memory ? incoming_refusal(m.size) : NULL);
             return m.type == 'X' ? NULL : status_sql(INVALID, "08P01", "invalid message of a site");
         }
         TRY(need_superuser(c->session));

@@ -12,6 +12,7 @@
 #include "assets.h"
 #include "base/json_writer.h"
 #include "base/mem.h"
+#include "base/memory/incoming.h"
 
 #include <arpa/inet.h>
 #include <pthread.h>
@@ -51,6 +52,7 @@ struct exchange {
     char *name, *token;
     char client[HOST_BYTES];
     struct buf body;
+    struct incoming_claim claim; /* for the body */
     bool is_long; /* its body counts in long_bodies */
     bool is_refused, is_posted;
     atomic_uint code; /* of the answer; 0 until `answer` is complete */
@@ -115,6 +117,7 @@ static void unref(struct exchange *x)
         return;
     }
     x->gateway->long_bodies -= x->is_long;
+    incoming_hold(&x->claim, 0);
     if (x->body.len > 0) {
         explicit_bzero(x->body.data, x->body.len); /* It may hold a password. */
     }
@@ -356,15 +359,20 @@ static enum MHD_Result continue_call(struct gateway *g, struct MHD_Connection *c
             x->is_refused = !x->is_long;
             g->long_bodies += x->is_long;
         }
+        /* Nobody has logged in yet, so these bodies must not take the memory of those who have. */
+        size_t len = x->body.len + *upload_size;
+        x->is_refused |= len > x->body.cap && len > INCOMING_SMALL &&
+                         (incoming_is_crowded(&x->claim) || !incoming_admits(&x->claim, len));
         buf_put(&x->body, upload, x->is_refused ? 0 : *upload_size);
+        incoming_hold(&x->claim, x->body.cap);
         *upload_size = 0;
         return MHD_YES;
     }
     if (!x->is_posted) {
-        return !x->is_refused && post(g, c, x)
-                   ? MHD_YES
-                   : refuse(c, MHD_HTTP_SERVICE_UNAVAILABLE,
-                            "The node is stopping, or has too many console calls.\n");
+        return !x->is_refused && post(g, c, x) ? MHD_YES
+                                               : refuse(c, MHD_HTTP_SERVICE_UNAVAILABLE,
+                                                        "The node is stopping, has too many "
+                                                        "console calls, or is short of memory.\n");
     }
     unsigned code = atomic_load(&x->code);
     return code != 0 ? respond(c, code, "application/json", buf_slice(&x->answer))

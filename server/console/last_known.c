@@ -8,6 +8,7 @@
 #include "base/disk/encryption.h"
 #include "base/disk/file.h"
 #include "base/disk_sync.h"
+#include "base/files/shortage.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/scoped.h"
@@ -152,7 +153,7 @@ static void replace_file(void *arg)
     struct disk_file *out = NULL;
     t->error = disk_file_create(temp, 0, &out);
     if (out == NULL || fchmod(disk_file_fd(out), 0600) != 0 || !write_content(t, out) ||
-        (t->must_sync && fsync(disk_file_fd(out)) != 0) || rename(temp, t->path) != 0) {
+        (t->must_sync && fsync(disk_file_fd(out)) != 0) || shortage_rename(temp, t->path) != 0) {
         t->error = t->error != 0 ? t->error : errno;
         (void)unlink(temp);
         (void)unlink(t->path);
@@ -160,7 +161,8 @@ static void replace_file(void *arg)
     if (out != NULL) {
         (void)disk_file_close(out);
     }
-    int folder = t->must_sync ? open(t->folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
+    int folder =
+        t->must_sync ? shortage_open(t->folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC, 0) : -1;
     if (folder >= 0) {
         t->error = fsync(folder) != 0 && t->error == 0 ? errno : t->error;
         close(folder);

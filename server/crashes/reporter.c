@@ -7,6 +7,7 @@
 #include "api/grpc_sync.h"
 #include "base/crash/crash.h"
 #include "base/crash/restart.h"
+#include "base/files/shortage.h"
 #include "base/log.h"
 #include "base/loop/system_clock.h"
 #include "base/mem.h"
@@ -142,7 +143,8 @@ void reporter_read_last_crash(const struct node *n)
 {
     SCOPED_ARENA(a);
     uint8_t bytes[KEYS_BYTES + BLOCKED_TEXT_BYTES] = {0};
-    int fd = open(arena_printf(a, FILE_PATH, n->config->data_dir), O_RDONLY | O_CLOEXEC);
+    int fd =
+        shortage_open(arena_printf(a, FILE_PATH, n->config->data_dir), O_RDONLY | O_CLOEXEC, 0);
     if (fd < 0) {
         return;
     }
@@ -167,7 +169,7 @@ struct status *reporter_start(const struct node *n)
     sigfillset(&blocked);
     crash_allow_signals(&blocked);
     pthread_sigmask(SIG_SETMASK, &blocked, &former);
-    int error = pthread_create(&reporter.thread, NULL, run, NULL);
+    int error = shortage_pthread_create(&reporter.thread, NULL, run, NULL);
     pthread_sigmask(SIG_SETMASK, &former, NULL);
     if (error != 0) {
         return status_new(LIMIT, "could not start the thread that reports crashes: %s",

@@ -95,8 +95,6 @@ const struct tls_facts *tcp_tls(const struct tcp *t);
 /* The process has so few descriptors left that those are for the files of the stores and for other
  * nodes: a client's stream is to be refused. */
 bool tcp_is_scarce(const struct tcp *t);
-/* What the process may have open for clients' streams. */
-size_t tcp_most_clients(void);
 /* Raises the limit of open files as far as this process may. At start. */
 void tcp_raise_limit(void);
 

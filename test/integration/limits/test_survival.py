@@ -1,8 +1,10 @@
 #!/usr/bin/python3
 """What one client can do to a server, and that the others do not notice: statements beyond the memory, defects in the
 server's own code, more connections than there are descriptors, SIGHUP."""
+import concurrent.futures
 import contextlib
 import os
+import pathlib
 import resource
 import signal
 import socket
@@ -11,9 +13,11 @@ import subprocess
 import sys
 import threading
 
+import grpc
 import psycopg2
 
 from cluster import BIN
+from grpc_upload import upload_all_but_the_end
 from server import Server, await_that, expect, run_cases
 from wire import Lost, Wire, fields
 
@@ -219,6 +223,103 @@ def connections_to_grpc_leave_room_for_logins():
         await_that(lambda: subprocess.run(status, capture_output=True, timeout=60).returncode == 0, "the gRPC port answers", 5)
 
 
+def all_ports_share_the_descriptors():
+    """Sessions fill the budget, and then idle connections come to every other port."""
+    s = Server(values={"sql.connections_max": 2000})
+    s.prefix = ["prlimit", "--nofile=400:400"]
+    with s.start(), contextlib.ExitStack() as stack:
+        conn = s.connect()
+        with contextlib.suppress(RuntimeError, Lost, ConnectionError):
+            for _ in range(400):
+                stack.callback(Wire(s.ports["sql"]).close)
+        for port in ("http", "raft", "grpc", "sql"):
+            for _ in range(200):
+                stack.enter_context(socket.create_connection(("127.0.0.1", s.ports[port]), timeout=20))
+            run(conn, f"CREATE TABLE t_{port} AS SELECT 1")
+            if port == "http":
+                await_that(lambda: answers_probes(s), "a probe gets through")
+        used = len(os.listdir(f"/proc/{s.process.pid}/fd"))
+        expect(used <= 400 - 400 // 5, f"{used} descriptors are open")
+
+
+def answers_probes(s):
+    with contextlib.suppress(OSError):
+        return s.metric("sherd_pg_connections") > 0
+
+
+def a_node_waits_for_descriptors():
+    """The mirror's sync, a new log and a flush each need a file, and clients arrive at every port meanwhile."""
+    with Server(values={"storage.write_buffer_mb": 1}).start() as s, contextlib.ExitStack() as stack:
+        w = Wire(s.ports["sql"], timeout=60)
+        w.rows("CREATE TABLE t (id int PRIMARY KEY, v text)")
+        usual = resource.prlimit(s.process.pid, resource.RLIMIT_NOFILE)
+        resource.prlimit(s.process.pid, resource.RLIMIT_NOFILE, (8, usual[1]))
+        clients = {port: stack.enter_context(socket.create_connection(("127.0.0.1", s.ports[port]), timeout=20))
+                   for port in ("sql", "http", "raft", "grpc")}
+        for i in range(4):
+            w.send((b"Q", f"INSERT INTO t SELECT i, repeat('x', 1000) FROM generate_series({i}000, {i}999) i\0".encode()))
+        log = pathlib.Path(s.dir, "log", "error.log")
+        await_that(lambda: "the node waits" in log.read_text() or not s.is_up(), "the node misses a descriptor")
+        expect(s.is_up(), log.read_text())
+        resource.prlimit(s.process.pid, resource.RLIMIT_NOFILE, usual)
+        expect(clients["grpc"].recv(1), "the gRPC port has not accepted the client that waited")
+        expect(all(w.until(b"Z")[0][0] == b"C" for _ in range(4)), "an INSERT has failed")
+        expect(run(s.connect(), "SELECT count(*) FROM t") == [(4000,)] and answers_probes(s), "the rows, and a probe")
+        expect("damage" not in log.read_text(), log.read_text())
+
+
+def slow_uploads_count_against_the_memory():
+    """Messages of every kind lack their last bytes. They neither fill the node nor keep others out."""
+    value = b"x" * 15_000_000
+    kinds = [(b"Q", b"SELECT 1 --" + value + b"\0"), (b"P", b"\0SELECT 1 --" + value + b"\0\0\0"), (b"B", value), (b"F", value),
+             (b"d", value), (b"Q", b"SELECT 1 --" + value[:900_000] + b"\0")]
+    with Server(values={"node.memory_mb": 256}).start() as s:
+        other, uploads = s.connect(), []
+        run(other, "CREATE TABLE t (v text)")
+        for kind, body in kinds * 5:
+            w = Wire(s.ports["sql"], timeout=60)
+            if kind == b"d":
+                w.send((b"Q", b"COPY t FROM STDIN\0"))
+                w.until(b"G")
+            w.s.sendall(kind + struct.pack("!i", len(body) + 4) + body[:-10])
+            uploads.append((w, kind, body[-10:]))
+        expect(rss_mb(s) < 220 or is_sanitized(s), f"{rss_mb(s)} MB are resident")
+        expect(run(other, "SELECT 1") == [(1,)], "a small statement")
+        await_that(lambda: sqlstate(other, "SELECT 1 --" + "x" * 2_000_000) == "00000", "the slow senders have made room")
+        refused = []
+        for w, kind, rest in uploads[6:]:
+            w.s.sendall(rest)
+            w.send(*{b"P": [(b"S", b"")], b"B": [(b"S", b"")], b"d": [(b"c", b"")]}.get(kind, []))
+            refused += [kind for k, body in w.until(b"Z") if k == b"E" and fields(body)["C"] == "53200"]
+            expect(len(w.rows("SELECT 1")) == 1, "the session goes on")
+        expect(set(refused) == {kind for kind, _ in kinds}, f"53200 came for {refused}")
+
+
+def uploads_to_grpc_count_against_the_memory():
+    with Server(values={"node.memory_mb": 256}).start() as s, concurrent.futures.ThreadPoolExecutor(20) as pool, \
+            grpc.insecure_channel(f"127.0.0.1:{s.ports['grpc']}") as channel:
+        execute = channel.unary_stream("/sherd.v1.Sql/Execute")
+
+        def request(sql, padding):
+            """An ExecuteRequest. No statement has the field of the padding."""
+            return b"\x12" + bytes([len(sql)]) + sql + (b"\xfa\x7f" + b"\x80\x80\x80\x01" + bytes(1 << 21)) * padding
+
+        def used_mb():
+            return s.metric("sherd_memory_used_bytes") / (1 << 20)
+
+        uploads = [pool.submit(upload_all_but_the_end, s.ports["grpc"], "/sherd.v1.Sql/Execute", 15_000_000) for _ in range(20)]
+        for upload in concurrent.futures.as_completed(uploads):
+            expect(list(execute(request(b"SELECT 1", 0), timeout=60)), "a small statement")
+        expect(list(execute(request(b"SELECT 1", 1), timeout=60)), "a large statement")
+        await_that(lambda: used_mb() < 256, "the slow senders have made room")
+        for upload in uploads:
+            upload.result().close()
+        # Whole messages count for as long as their statements run.
+        calls = [execute(request(b"SELECT pg_sleep(60)", 7), timeout=60) for _ in range(6)]
+        refused = await_that(lambda: next((c for c in calls if c.done()), None), "a message is refused")
+        expect(b"53200" in dict(refused.trailing_metadata()).get("grpc-status-details-bin", b""), refused.details())
+
+
 def try_connect(s):
     try:
         return s.connect()
@@ -251,7 +352,9 @@ def main():
     resource.setrlimit(resource.RLIMIT_NOFILE, (min(4096, hard), hard))
     return run_cases([(f.__name__, f) for f in (
         statements_beyond_the_memory, many_sort_at_once, a_defect_ends_its_session, a_defect_in_a_shared_cache_ends_the_process,
-        idle_connections_leave_the_stores_their_files, connections_to_grpc_leave_room_for_logins, hangup_reads_the_configuration_again)
+        idle_connections_leave_the_stores_their_files, connections_to_grpc_leave_room_for_logins, hangup_reads_the_configuration_again,
+        all_ports_share_the_descriptors, a_node_waits_for_descriptors, slow_uploads_count_against_the_memory,
+        uploads_to_grpc_count_against_the_memory)
         if len(sys.argv) < 2 or f.__name__ in sys.argv[1:]])
 
 
