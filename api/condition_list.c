@@ -464,8 +464,8 @@ const struct condition conditions[CONDITION_COUNT] = {
     [CONDITION_CLOCK_LAGS] = {
         .name = "ClockLags", .severity = SEVERITY(WARNING), .source = CONDITION_OF_NODE,
         .counted = "nodes whose clock has lost time",
-        .remedy = "The node may have returned stale rows. Stop sherdd before its machine is paused, and give chrony "
-                  "maxslewrate 5000 on all machines. Or set raft.quorum_reads.",
+        .remedy = "The node is slower until an hour has passed or it restarts. Stop sherdd before its machine is paused, "
+                  "and give chrony maxslewrate 5000 on all machines.",
         .page = "operating/production.md#clocks"},
     [CONDITION_AUDIT_TABLE_MISSING] = {
         .name = "AuditTableMissing", .severity = SEVERITY(NOTICE), .source = CONDITION_OF_NODE,

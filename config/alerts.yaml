@@ -381,7 +381,7 @@ groups:
         expr: max without (name) (sherd_condition{name="ClockLags"}) > 0
         labels: {severity: warning}
         annotations:
-          summary: "Nodes whose clock has lost time: {{ $labels.instance }}. The node may have returned stale rows. Stop sherdd before its machine is paused, and give chrony maxslewrate 5000 on all machines. Or set raft.quorum_reads. See docs/operating/production.md#clocks."
+          summary: "Nodes whose clock has lost time: {{ $labels.instance }}. The node is slower until an hour has passed or it restarts. Stop sherdd before its machine is paused, and give chrony maxslewrate 5000 on all machines. See docs/operating/production.md#clocks."
       - alert: SherdAuditTableMissing
         expr: max without (name) (sherd_condition{name="AuditTableMissing"}) > 0
         for: 5m

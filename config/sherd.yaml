@@ -109,9 +109,9 @@ raft:
   # If the connection to a leader's node is lost too, as when its process has died, an election begins after 60 % of
   # election_ms. With false, this node waits for the whole timeout. Default: true.
   early_elections: true
-  # Set this if the machine may be paused with its clock stopped, as some hypervisors do for a snapshot or a live
-  # migration. The node then relies on no lease, and has a majority confirm each read and timestamp, which costs round
-  # trips (docs/operating/production.md#clocks).
+  # The node relies on no lease, and has a majority confirm each read and timestamp, which costs round trips. That is safe
+  # even if the machine is paused with its clock stopped and the other nodes' notices are lost. A node does this by itself
+  # for an hour after its clock was seen to stop (docs/operating/production.md#clocks).
   quorum_reads: false
 
 sql:

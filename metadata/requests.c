@@ -15,6 +15,7 @@
 #include "server_impl.h"
 
 #include "base/check.h"
+#include "base/loop/lease_guard.h"
 #include "base/mem.h"
 #include "base/scoped.h"
 #include "keys.h"
@@ -457,6 +458,10 @@ static struct status *sequence_step(struct sequence_op *op, struct meta_batch *b
             if (r->ordered_for != 0 && (op->owner == 0 || (!r->may_hold && !is_in_use))) {
                 sequence_order_seal(op->op.server, r->sequence_id, was->ticket, op->given_ns);
                 op->owner = 0;
+                if (was->holder != 0) {
+                    lease_guard_tell(op->op.server->loop, was->holder,
+                                     lease_of_sequence(r->sequence_id));
+                }
             }
         }
         state.called = was->called;
@@ -571,6 +576,9 @@ struct status *meta_handle_sequence(struct fiber *f, struct rpc_context *ctx, co
     uint64_t now = loop_clock_ns(s->loop), quiet_ns = op->given_ns + SEQUENCE_LEASE_NS;
     uint64_t wait_ns = r->set && quiet_ns > now ? quiet_ns - now : 0;
     mem_free(op);
+    if (r->set) {
+        lease_guard_tell(s->loop, LEASE_HOLDERS_ALL, lease_of_sequence(r->sequence_id));
+    }
     if (wait_ns > 0) {
         TRY(fiber_sleep(f, wait_ns));
     }

@@ -2,6 +2,7 @@
 #include "sequence_order.h"
 
 #include "base/buggify.h"
+#include "base/loop/lease_guard.h"
 
 enum {
     SHARED_MS = 10000,       /* A node is alone again when no other one has asked for this long. */
@@ -71,7 +72,8 @@ static struct sequence_grant decide(struct meta_server *s, struct sequence_users
                                            (uint32_t)((expires_ns - now) / ms_to_ns(1)) + 1,
                                        .sharing = x->sharing};
     }
-    if (*io_holder != r->ordered_for) {
+    if (*io_holder != r->ordered_for && *io_holder != 0) {
+        lease_guard_tell(s->loop, *io_holder, lease_of_sequence(r->sequence_id));
         *io_holder = 0;
     }
     bool is_shared = now < x->shared_until_ns;

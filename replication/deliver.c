@@ -464,6 +464,7 @@ void group_tick(struct group *g)
     if (g->state != GROUP_RUNNING) {
         return;
     }
+    lease_tick(g);
     damage_tick_group(g);
     early_tick(g);
     if (rule_no_tick(g) || lease_forbids_tick(g)) {

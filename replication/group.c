@@ -216,6 +216,7 @@ static void followers_reset(struct group *g)
     g->is_ready = false;
     g->barrier_term = 0;
     g->barrier_index = UINT64_MAX;
+    lease_begin_term(g);
     metric_add(g->host->m_elections, 1);
 }
 

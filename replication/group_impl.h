@@ -253,6 +253,9 @@ struct group {
     uint64_t *lease_copy;   /* of group_lease_copy(), or NULL */
     uint64_t lent_until_ns; /* group_lend_lease() */
     bool is_recalling;      /* a transfer waits for that time */
+    uint64_t void_ns;       /* the last time of lease_guard_check() that the leader has acted on */
+    uint64_t first_ping;    /* A follower's promises count once it has answered this one. */
+    uint64_t prepare_ns;    /* when lease_guard_prepare() is due */
     uint64_t ping_sequence;
     bool ping_wanted;
     struct list readers; /* struct read_wait */
@@ -373,6 +376,7 @@ struct group_host {
     unsigned part_entries_max;   /* rule 13 */
     size_t large_bytes;          /* ENTRY_LARGE_BYTES */
     size_t chunk_bytes;          /* of an install */
+    bool distrusts_clock;        /* lease_guard_distrusts_clock() at the last tick */
     bool is_closing;
     /* A store failed or a rule of the program is broken: ends the process unless set. */
     void (*on_fatal)(void *ctx, struct status *st);
@@ -382,6 +386,8 @@ struct group_host {
 };
 
 /* ---- small helpers ---- */
+
+enum { PROGRESS_PROBE, PROGRESS_PIPELINE, PROGRESS_SNAPSHOT }; /* raft_progress.state */
 
 static inline bool rule_on(unsigned n)
 {
@@ -552,6 +558,8 @@ void lease_at_start(struct group *g, bool is_fresh);
 bool lease_forbids_vote(struct group *g, const struct wire_vote *m);
 bool lease_forbids_tick(struct group *g);
 void lease_drop(struct group *g);
+void lease_begin_term(struct group *g); /* of a leader */
+void lease_tick(struct group *g);
 /* Whether a transfer has to wait for group_lend_lease(), and that wait. */
 bool lease_is_lent(const struct group *g);
 struct status *lease_recall(struct fiber *f, struct group *g) STATUS_MUST_CHECK;
@@ -638,5 +646,7 @@ void quiesce_wake_for_peer(struct group_host *h, const struct peer *p);
 /* Wakes the followers whose leader is on one of these loops of that peer. */
 void quiesce_wake_for_loops(struct group_host *h, const struct peer *p, uint64_t loops);
 void quiesce_wake_leaders(struct group_host *h);
+/* Wakes the sleeping followers, and their leaders too. */
+void quiesce_wake_followers(struct group_host *h);
 
 #endif

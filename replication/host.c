@@ -16,6 +16,7 @@
 #include "siblings.h"
 
 #include "base/log.h"
+#include "base/loop/lease_guard.h"
 #include "base/loops.h"
 
 #define HEARTBEAT_MS_DEFAULT 100
@@ -101,6 +102,7 @@ static struct group_host *host_create(struct group_host_options o, struct siblin
     o.link->ctx = h;
     h->raft_ns = h->raft_seen_ns = loop_now_ns(h->loop);
     timer_start(h->loop, &h->tick_timer, ms_to_ns(o.heartbeat_ms) / 2);
+    lease_guard_compare_clocks(h->loop);
     h->disks = disks;
     disks_start(disks, h);
     siblings_join(siblings, h);
@@ -502,11 +504,23 @@ static void send_beats(struct group_host *h)
     }
 }
 
+/* A machine that is reverted to a snapshot gets its old clock back, and may lack entries of groups that sleep. */
+static void watch_clock(struct group_host *h)
+{
+    lease_guard_compare_clocks(h->loop);
+    bool distrusted = h->distrusts_clock;
+    h->distrusts_clock = lease_guard_distrusts_clock(h->loop);
+    if (h->distrusts_clock && !distrusted) {
+        quiesce_wake_followers(h);
+    }
+}
+
 static void host_tick(struct timer *t)
 {
     struct group_host *h = CONTAINER_OF(t, struct group_host, tick_timer);
     timer_start(h->loop, t, ms_to_ns(h->opt.heartbeat_ms) / 2);
     host_raft_ns(h);
+    watch_clock(h);
     quiesce_tick_sleepers(h);
     uint64_t log_bytes = 0, trailing_bytes = 0;
     LIST_FOREACH_SAFE(it, next, &h->awake) /* a tick takes no other group off the list */

@@ -23,8 +23,6 @@
 #include "base/disk/budget.h"
 #include "base/log.h"
 
-enum { PROGRESS_PROBE = 0, PROGRESS_SNAPSHOT = 2 }; /* the library's values of raft_progress.state */
-
 struct sent_chunk {
     uint64_t sequence; /* 0 = free */
     bool is_last;

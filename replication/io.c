@@ -307,7 +307,7 @@ static bool is_probing(const struct group *g, uint64_t replica_id)
     const struct raft *r = &g->raft;
     for (unsigned i = 0; r->state == RAFT_LEADER && i < r->configuration.n; i++) {
         if (r->configuration.servers[i].id == replica_id) {
-            return r->leader_state.progress[i].state == 0; /* PROGRESS__PROBE */
+            return r->leader_state.progress[i].state == PROGRESS_PROBE;
         }
     }
     return true;

@@ -17,6 +17,10 @@
  * at the moment of the check, not at the start of the turn. The library's own check of its quorum is no
  * lease: it looks back up to two timeouts.
  *
+ * The clock may stop, so the leader also asks base/loop/lease_guard.h. A new leader sends the other members
+ * a notice before its first entry, which voids the old leader's lease and those that it has lent. After that,
+ * a follower's echoes count again only once it has answered a new ping, because older ones may be on their way.
+ *
  * Releases before 0.10 return the stamp itself, and as leaders they add their own length to it. The
  * highest bit of the stamp tells the two kinds apart, so this needs no cluster version:
  *
@@ -32,11 +36,13 @@
 #include "rules.h"
 
 #include "base/buggify.h"
+#include "base/loop/lease_guard.h"
 #include "base/loop/time_use.h"
 #include "replication/lease_copy.h"
 #include "replication/lease_loan.h"
 
 #define STAMP_ASKS_PROMISE (UINT64_C(1) << 63)
+#define PREPARE_EVERY_MS 500
 #define OLD_ELECTION_MS_MIN 50 /* the least raft.election_ms that releases before 0.10 accept */
 
 static uint64_t election_ns(const struct group *g)
@@ -89,6 +95,9 @@ void lease_take_echo(struct group *g, struct follower *f, uint64_t echo)
 {
     uint32_t own_ms = g->host->opt.election_ms;
     uint64_t now = loop_clock_ns(g->host->loop), until = echo;
+    if (f->pong < g->first_ping) {
+        return;
+    }
     if ((echo & STAMP_ASKS_PROMISE) != 0) {
         uint64_t stamp = echo & ~STAMP_ASKS_PROMISE;
         if (stamp > now) {
@@ -149,6 +158,54 @@ void lease_drop(struct group *g)
     }
 }
 
+/* The node of the i-th member, or 0 for this replica. */
+static uint64_t other_node(const struct group *g, unsigned i)
+{
+    const struct raft_server *s = &g->raft.configuration.servers[i];
+    uint64_t node_id = 0;
+    return s->id != g->raft.id && roster_address_parse(s->address, &node_id) ? node_id : 0;
+}
+
+void lease_begin_term(struct group *g)
+{
+    g->void_ns = loop_clock_ns(g->host->loop); /* All stamps of this term are sent later. */
+    g->first_ping = 0;
+    for (unsigned i = 0; i < g->raft.configuration.n; i++) {
+        uint64_t node_id = other_node(g, i);
+        if (node_id != 0) {
+            lease_guard_tell(g->host->loop, node_id, g->id);
+        }
+    }
+}
+
+/* A group that sleeps has no leases, so it needs no lines. */
+void lease_tick(struct group *g)
+{
+    struct loop *l = g->host->loop;
+    if (loop_now_ns(l) < g->prepare_ns) {
+        return;
+    }
+    g->prepare_ns = loop_now_ns(l) + ms_to_ns(PREPARE_EVERY_MS);
+    for (unsigned i = 0; i < g->raft.configuration.n; i++) {
+        uint64_t node_id = other_node(g, i);
+        if (node_id != 0) {
+            lease_guard_prepare(l, node_id);
+        }
+    }
+}
+
+static void forget_void_promises(struct group *g)
+{
+    uint64_t void_ns = lease_guard_check(g->host->loop, g->id);
+    if (void_ns > g->void_ns) {
+        g->void_ns = void_ns;
+        g->first_ping = g->ping_sequence + 1;
+        for (unsigned i = 0; i < g->follower_count; i++) {
+            g->followers[i].promised_ns = 0;
+        }
+    }
+}
+
 /* The quorum-th newest of a value over the voters, this replica's own counting as `own`. */
 static uint64_t quorum_value(const struct group *g, uint64_t own, bool want_pong)
 {
@@ -198,8 +255,10 @@ static uint64_t lease_end(struct group *g, uint64_t *out_now)
         return 0;
     }
     g->idle_since_ns = loop_now_ns(g->host->loop); /* a group that is read is not idle */
+    forget_void_promises(g);
     *out_now = loop_clock_ns(g->host->loop);
-    if (g->host->opt.quorum_reads && !bug_on(BUG_LEASE_DESPITE_QUORUM_READS)) {
+    if ((g->host->opt.quorum_reads || lease_guard_distrusts_clock(g->host->loop)) &&
+        !bug_on(BUG_LEASE_DESPITE_QUORUM_READS)) {
         return 0;
     }
     return quorum_value(g, *out_now + reliable_ns(g, g->host->opt.election_ms), false);
@@ -279,8 +338,8 @@ void ping_flush(struct group *g)
     }
     for (unsigned i = 0; i < r->configuration.n; i++) {
         const struct raft_server *s = &r->configuration.servers[i];
-        uint64_t node_id;
-        if (s->id != r->id && s->role == RAFT_VOTER && roster_address_parse(s->address, &node_id)) {
+        uint64_t node_id = other_node(g, i);
+        if (node_id != 0 && s->role == RAFT_VOTER) {
             m.to = s->id;
             io_post(g, node_id, &m, NULL);
         }

@@ -122,6 +122,15 @@ void quiesce_wake_leaders(struct group_host *h)
     }
 }
 
+void quiesce_wake_followers(struct group_host *h)
+{
+    while (!list_is_empty(&h->followers_asleep)) {
+        struct group *g = LIST_ITEM(h->followers_asleep.next, struct group, tick_link);
+        quiesce_end(g);
+        group_wake_members(g);
+    }
+}
+
 /* By the library's clock: a stall of this loop must not wake all groups, which would add to it. */
 bool quiesce_is_silent(const struct group_host *h, const struct peer *p)
 {

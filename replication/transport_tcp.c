@@ -1,12 +1,16 @@
 /*
- * The Raft transport over TCP: one connection per directed pair of nodes, and one more for bulk.
+ * The Raft transport over TCP: one connection per directed pair of nodes, one more for bulk, and a
+ * *line* for the notices of base/loop/lease_guard.h.
  *
  * A connection carries frames one way: from the node that opened it. Its first frame is the hello:
- *   magic "sherdrft" | version u8 | is bulk u8 | cluster id u64 | from node u64 | to node u64
+ *   magic "sherdrft" | version u8 | lane u8 | cluster id u64 | from node u64 | to node u64
  * and every other frame is one message:
  *   length u32 | bytes
  * Who says a wrong hello (another cluster, another node meant) is refused and counted; who sends a
  * frame that is too long, or anything at all backwards, is disconnected.
+ *
+ * A line carries only subjects, as u64, and only once its receiver has answered the hello with one byte.
+ * Release 1.0.0-rc.1 and earlier ones never do: they take it for an idle connection.
  *
  * Connections are made when something is to be sent, again after 50 ms, doubling up to 1 s; a peer
  * that connects to us is tried at once. Messages to a peer that is away, or whose queue is full,
@@ -22,10 +26,13 @@
 #include "base/check.h"
 #include "base/lobby.h"
 #include "base/log.h"
+#include "base/loop/lease_guard.h"
+#include "base/loop_uv.h"
 #include "base/loops.h"
 #include "base/mem.h"
 #include "base/metrics.h"
 #include "base/net/descriptors.h"
+#include "base/net/tcp_input.h"
 #include "base/tcp.h"
 
 #include <pthread.h>
@@ -44,6 +51,10 @@
 #define HELLO_TIMEOUT_MS 5000u
 #define ACCEPTED_MAX 1024u
 #define LOBBY_MAX 256u /* of them, without a hello */
+#define LINE_QUEUE_BYTES_MAX ((size_t)64 << 10)
+#define LINE_IDLE_S 5u /* A line to a machine that has rebooted is found dead after this time. */
+
+enum lane : uint8_t { LANE_RAFT, LANE_BULK, LANE_LINE, LANES };
 
 struct link_tcp;
 
@@ -51,7 +62,8 @@ struct link_tcp;
 struct outlet {
     struct link_tcp *link;
     uint64_t node_id;
-    bool is_bulk;
+    enum lane lane;
+    bool is_watched;             /* a line whose hello has been answered */
     struct tcp *stream;          /* connected */
     struct tcp_connect *attempt; /* connecting */
     bool has_failed;             /* the last attempt did, and the peer has not connected since */
@@ -67,7 +79,7 @@ struct tcp_peer {
     UT_hash_handle hh;
     struct list link;
     uint64_t node_id;
-    struct outlet outlets[2]; /* Raft, bulk */
+    struct outlet outlets[LANES];
 };
 
 /* An accepted connection. */
@@ -80,6 +92,9 @@ struct inlet {
     bool has_hello;
     uint64_t node_id;
     struct buf in;
+    bool is_line;
+    int line_fd;
+    struct task line_read; /* queued while the guard knows of a read */
 };
 
 /* The links of one node. */
@@ -103,6 +118,7 @@ struct link_tcp {
     struct lobby lobby;
     struct link_family *family;   /* belongs to the link of loop 0 */
     _Atomic unsigned inlet_count; /* with those that are on the way */
+    _Atomic unsigned line_count;  /* of those */
     _Atomic unsigned arriving;    /* a link that is destroyed is freed by the last of them */
     bool is_destroyed;
     struct metric *refused, *dropped, *bytes_out, *claimed;
@@ -126,6 +142,7 @@ static void outlet_closed(void *ctx, struct status *st)
     status_free(st);
     tcp_close(o->stream);
     o->stream = NULL;
+    o->is_watched = false;
     if (loop_now_ns(l) - o->connected_ns > ms_to_ns(BACKOFF_MS_MAX)) {
         o->backoff_ms = BACKOFF_MS_MIN; /* it had worked */
     }
@@ -135,8 +152,12 @@ static void outlet_closed(void *ctx, struct status *st)
 static void outlet_read(void *ctx, struct slice bytes)
 {
     struct outlet *o = ctx;
-    (void)bytes; /* nothing comes back on this connection */
-    outlet_closed(o, NULL);
+    if (o->lane == LANE_LINE && !o->is_watched && bytes.len == 1) {
+        o->is_watched = true;
+        tcp_set_liveness(o->stream, (struct tcp_liveness){.idle_s = LINE_IDLE_S});
+    } else {
+        outlet_closed(o, NULL); /* nothing else comes back */
+    }
 }
 
 static void backoff_grow(struct outlet *o)
@@ -167,7 +188,7 @@ static void outlet_connected(void *ctx, struct status *st, struct tcp *stream)
     struct buf hello = {NULL, 0, 0};
     buf_put(&hello, MAGIC, 8);
     buf_put_u8(&hello, HELLO_VERSION);
-    buf_put_u8(&hello, o->is_bulk);
+    buf_put_u8(&hello, o->lane);
     buf_put_u64(&hello, o->link->cluster_id);
     buf_put_u64(&hello, o->link->node_id);
     buf_put_u64(&hello, o->node_id);
@@ -206,10 +227,10 @@ static struct tcp_peer *peer_get(struct link_tcp *l, uint64_t node_id)
     }
     p = MEM_NEW(struct tcp_peer);
     p->node_id = node_id;
-    for (int i = 0; i < 2; i++) {
+    for (int i = 0; i < LANES; i++) {
         p->outlets[i].link = l;
         p->outlets[i].node_id = node_id;
-        p->outlets[i].is_bulk = i == 1;
+        p->outlets[i].lane = (enum lane)i;
         p->outlets[i].backoff_ms = BACKOFF_MS_MIN;
     }
     list_push_back(&l->peers, &p->link);
@@ -260,10 +281,11 @@ static const char *link_last_error(struct peer_link *base, uint64_t to_node)
     return peer_get(link_of(base), to_node)->outlets[0].error;
 }
 
+/* The line stays: a peer that is silent may be paused, and could not take a new one. */
 static void link_reset(struct peer_link *base, uint64_t to_node)
 {
     struct tcp_peer *p = peer_get(link_of(base), to_node);
-    for (struct outlet *o = p->outlets; o < p->outlets + 2; o++) {
+    for (struct outlet *o = p->outlets; o < p->outlets + LANE_LINE; o++) {
         if (o->stream != NULL) {
             outlet_closed(o, NULL);
             o->not_before_ns = 0;
@@ -271,10 +293,79 @@ static void link_reset(struct peer_link *base, uint64_t to_node)
     }
 }
 
+/* ---- lines ---- */
+
+static void line_prepare(void *ctx, uint64_t node_id)
+{
+    outlet_connect(&peer_get(ctx, node_id)->outlets[LANE_LINE]);
+}
+
+/* The last notices that fit into the queue stand for all that do not. */
+static void line_send(struct outlet *o, uint64_t subject)
+{
+    if (o->is_watched && tcp_pending(o->stream) < LINE_QUEUE_BYTES_MAX) {
+        uint8_t notice[sizeof(subject)];
+        set_u64(notice, tcp_pending(o->stream) < LINE_QUEUE_BYTES_MAX / 2 ? subject : LEASES_ALL);
+        tcp_write(o->stream, slice_make(notice, sizeof(notice)));
+    }
+}
+
+static void line_tell(void *ctx, uint64_t node_id, uint64_t subject)
+{
+    struct link_tcp *l = ctx;
+    if (node_id != LEASE_HOLDERS_ALL) {
+        line_send(&peer_get(l, node_id)->outlets[LANE_LINE], subject);
+        return;
+    }
+    LIST_FOREACH(it, &l->peers)
+    {
+        line_send(&LIST_ITEM(it, struct tcp_peer, link)->outlets[LANE_LINE], subject);
+    }
+}
+
+static void line_read_ends(struct task *t)
+{
+    lease_guard_read_ends(CONTAINER_OF(t, struct inlet, line_read)->owner->loop);
+}
+
+/* TLS hands the bytes over later in the turn. */
+static void line_read_begins(void *ctx)
+{
+    struct inlet *in = ctx;
+    if (!in->line_read.is_queued) {
+        lease_guard_read_begins(in->owner->loop);
+        loop_uv_defer_last(in->owner->loop, &in->line_read);
+    }
+}
+
+static struct status *line_open(struct inlet *in)
+{
+    in->line_read.run = line_read_ends;
+    in->line_fd = tcp_announce_reads(in->stream, line_read_begins);
+    TRY(lease_guard_add_line(in->owner->loop, in->line_fd));
+    in->is_line = true;
+    in->owner->line_count++;
+    tcp_write(in->stream, slice_str("w"));
+    return NULL;
+}
+
+static void line_close(struct inlet *in)
+{
+    lease_guard_remove_line(in->owner->loop, in->line_fd);
+    in->owner->line_count--;
+    if (in->line_read.is_queued) {
+        loop_defer_cancel(&in->line_read);
+        lease_guard_read_ends(in->owner->loop);
+    }
+}
+
 /* ---- incoming ---- */
 
 static void inlet_close(struct inlet *in)
 {
+    if (in->is_line) {
+        line_close(in);
+    }
     timer_stop(&in->hello_timer);
     tcp_close(in->stream);
     list_unlink(&in->link);
@@ -312,7 +403,7 @@ static bool take_hello(struct inlet *in, struct reader *r)
     struct link_tcp *l = in->owner;
     struct slice magic = read_raw(r, 8);
     uint8_t version = read_u8(r);
-    (void)read_u8(r); /* is bulk: it only keeps connections apart */
+    uint8_t lane = read_u8(r);
     uint64_t cluster_id = read_u64(r);
     uint64_t from = read_u64(r);
     uint64_t to = read_u64(r);
@@ -334,9 +425,18 @@ static bool take_hello(struct inlet *in, struct reader *r)
     lobby_leave(&in->seat);
     in->node_id = from;
     timer_stop(&in->hello_timer);
+    if (lane == LANE_LINE) {
+        struct status *st = line_open(in);
+        bool is_open = st == NULL;
+        if (!is_open) {
+            inlet_refuse(in, st->message);
+            status_free(st);
+        }
+        return is_open;
+    }
     l->family->hellos += loops_max(l->loop) > 1;
     struct tcp_peer *p = peer_get(l, from); /* it lives: no need to wait before we try again */
-    for (int i = 0; i < 2; i++) {
+    for (int i = 0; i < LANES; i++) {
         p->outlets[i].has_failed = false;
         p->outlets[i].not_before_ns = 0;
         p->outlets[i].backoff_ms = BACKOFF_MS_MIN;
@@ -359,7 +459,10 @@ static void inlet_read(void *ctx, struct slice bytes)
     if (!in->has_hello && reader_left(&r) >= HELLO_SIZE && !take_hello(in, &r)) {
         return;
     }
-    while (in->has_hello && reader_left(&r) >= 4) {
+    while (in->is_line && reader_left(&r) >= sizeof(uint64_t)) {
+        lease_guard_void(l->loop, read_u64(&r));
+    }
+    while (in->has_hello && !in->is_line && reader_left(&r) >= 4) {
         uint32_t len = get_u32(r.pos);
         if (len > FRAME_MAX) {
             inlet_refuse(in, "a message that is too long");
@@ -426,6 +529,12 @@ static void inlet_arrive(struct loop *loop, void *arg)
     }
 }
 
+/* Lines bring no work. */
+static int busy_inlets(const struct link_tcp *l)
+{
+    return (int)l->inlet_count - (int)l->line_count;
+}
+
 static void link_accept(void *ctx, struct tcp *stream)
 {
     struct link_tcp *l = ctx, *least = l;
@@ -433,7 +542,7 @@ static void link_accept(void *ctx, struct tcp *stream)
     pthread_mutex_lock(&l->family->mutex);
     for (unsigned i = 1; i < LOOPS_MAX; i++) {
         struct link_tcp *other = l->family->links[i];
-        least = other != NULL && other->inlet_count < least->inlet_count ? other : least;
+        least = other != NULL && busy_inlets(other) < busy_inlets(least) ? other : least;
     }
     if (least->inlet_count >= ACCEPTED_MAX) {
         metric_add(l->refused, 1);
@@ -461,8 +570,13 @@ void peer_link_tcp_spread(struct peer_link *first)
         links += l->family->links[i] != NULL;
     }
     pthread_mutex_unlock(&l->family->mutex);
-    for (unsigned kept = l->inlet_count / links + 2; l->inlet_count > kept;) {
-        inlet_close(LIST_ITEM(l->inlets.prev, struct inlet, link));
+    int kept = (busy_inlets(l) / (int)links) + 2;
+    for (struct list *it = l->inlets.prev; it != &l->inlets && busy_inlets(l) > kept;) {
+        struct inlet *in = LIST_ITEM(it, struct inlet, link);
+        it = it->prev;
+        if (!in->is_line) {
+            inlet_close(in);
+        }
     }
 }
 
@@ -491,6 +605,7 @@ static struct link_tcp *link_create(struct loop *loop, uint64_t node_id, uint64_
         "sherd_raft_dropped_total", NULL,
         "Raft messages dropped because the peer was unreachable or the queue was full");
     l->bytes_out = metric_counter("sherd_raft_sent_bytes_total", NULL, "Raft bytes sent");
+    lease_guard_use_courier(loop, (struct lease_courier){line_prepare, line_tell, l});
     return l;
 }
 
@@ -501,6 +616,7 @@ struct status *peer_link_tcp_create(struct loop *loop, uint64_t node_id, uint64_
     struct link_tcp *l = link_create(loop, node_id, cluster_id, resolve, resolve_ctx);
     struct status *st = tcp_listen(loop, host, port, link_accept, l, &l->listener);
     if (st != NULL) {
+        lease_guard_use_courier(loop, (struct lease_courier){0});
         mem_free(l);
         return st;
     }
@@ -545,6 +661,7 @@ void peer_link_tcp_destroy(struct peer_link *base)
     }
     struct link_tcp *l = link_of(base);
     struct list *item;
+    lease_guard_use_courier(l->loop, (struct lease_courier){0});
     if (l->listener != NULL) {
         tcp_listener_close(l->listener);
         pthread_mutex_destroy(&l->family->mutex);
@@ -558,7 +675,7 @@ void peer_link_tcp_destroy(struct peer_link *base)
     HASH_CLEAR(hh, l->peers_by_id);
     while ((item = list_pop_front(&l->peers)) != NULL) {
         struct tcp_peer *p = LIST_ITEM(item, struct tcp_peer, link);
-        for (int i = 0; i < 2; i++) {
+        for (int i = 0; i < LANES; i++) {
             if (p->outlets[i].attempt != NULL) {
                 tcp_connect_cancel(p->outlets[i].attempt);
             }

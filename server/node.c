@@ -4,6 +4,7 @@
  */
 #include "node.h"
 #include "addresses.h"
+#include "base/loop/lease_guard.h"
 #include "base/low_latency.h"
 #include "console/console.h"
 #include "copies.h"
@@ -433,6 +434,7 @@ static struct status *start_groups(struct fiber *f, struct node *n)
               peer_link_tcp_create(n->loop, n->identity.node_id, n->identity.cluster_id, c->listen,
                                    c->raft_port, resolve_raft, n, &n->peers)));
     peer_link_tcp_secure(n->peers, c->tls);
+    lease_guard_find_hypervisor(n->loop);
     n->wrapped_peers = links_raft_open(n->links, n->loop, n->peers);
     struct group_host_options o = {.loop = n->loop,
                                    .node_id = n->identity.node_id,

@@ -408,6 +408,7 @@ static void resume_task(struct task *t)
 {
     struct fiber *f = CONTAINER_OF(t, struct fiber, task);
     if (f->stack.top != NULL || take_stack(f)) {
+        f->loop->guard.is_current = f->loop->guard.was_current;
         resume(f);
         return;
     }

@@ -35,6 +35,7 @@ void loop_common_init(struct loop *l, const struct loop_ops *ops)
 void loop_common_deinit(struct loop *l)
 {
     fiber_sched_destroy(l->sched);
+    lease_guard_deinit(&l->guard);
     mem_free(l->heap);
 }
 
@@ -277,9 +278,12 @@ size_t loop_run_deferred(struct loop *l, size_t max, const bool *stop)
         }
         struct task *t = LIST_ITEM(item, struct task, link);
         (void)__atomic_exchange_n(&t->is_queued, false, __ATOMIC_ACQ_REL);
+        l->guard.was_current = l->guard.is_current;
+        l->guard.is_current = false;
         t->run(t);
         count++;
     }
+    l->guard.is_current = false;
     return count;
 }
 

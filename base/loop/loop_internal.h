@@ -11,6 +11,7 @@
 
 #include "base/loop.h"
 #include "base/loop/cluster_clock.h"
+#include "lease_guard_state.h"
 
 #include <stddef.h>
 
@@ -45,6 +46,7 @@ struct loop {
     int computing;                 /* atomic */
     struct metric *m_busy;         /* NULL without a set */
     bool expects_post;             /* loop_expect_post() was called in this turn */
+    struct lease_guard guard;
     uint64_t mail_count;           /* how often the mailbox had something */
     uint64_t lendable_from_ns;     /* atomic; UINT64_MAX while it is borrowed: base/loop/borrow.h */
     struct cluster_clock clock;    /* of loop 0 */

@@ -16,6 +16,7 @@
  * on_closed once. After tcp_close() no callback comes: every path looks at is_closing first.
  */
 #include "base/tcp.h"
+#include "base/net/tcp_input.h"
 
 #include "base/check.h"
 #include "base/loop_uv.h"
@@ -66,6 +67,7 @@ struct tcp {
     struct loop *loop;
     void (*on_read)(void *ctx, struct slice bytes);
     void (*on_closed)(void *ctx, struct status *st);
+    void (*before_read)(void *ctx); /* or NULL */
     void *ctx;
     struct list chunks;
     size_t pending;
@@ -358,9 +360,19 @@ static void alloc_cb(uv_handle_t *handle, size_t suggested, uv_buf_t *out)
 {
     /* libuv reads and calls on_read at once, one stream after the other: one buffer a thread. */
     static _Thread_local char bytes[READ_BYTES];
-    (void)handle;
+    const struct tcp *t = handle->data;
     (void)suggested;
+    if (t->before_read != NULL) {
+        t->before_read(t->ctx);
+    }
     *out = uv_buf_init(bytes, sizeof(bytes));
+}
+
+int tcp_announce_reads(struct tcp *t, void (*fn)(void *ctx))
+{
+    int fd = -1;
+    t->before_read = fn;
+    return uv_fileno((uv_handle_t *)&t->handle, &fd) == 0 ? fd : -1;
 }
 
 /* Takes st, which may be NULL. The other side is still sent the alert that says why. */

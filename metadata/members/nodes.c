@@ -19,6 +19,7 @@
 
 #include "base/buggify.h"
 #include "base/check.h"
+#include "base/loop/lease_guard.h"
 #include "base/mem.h"
 #include "gc_holds.h"
 #include "keys.h"
@@ -463,6 +464,23 @@ static uint64_t watermark_for_heartbeat(struct meta_server *s)
     return meta_gc_watermark(s);
 }
 
+/* Schema changes go on without a node that has been silent for this long, and later it loses its advisory locks. */
+static void void_leases_if_silent(struct meta_server *s, const Sherd__V1__NodeDesc *n)
+{
+    uint64_t node_id = n->address->node_id;
+    if (node_id != s->options.node_id && meta_node_silent_ms(s, node_id) >= META_HEARD_MS) {
+        lease_guard_tell(s->loop, node_id, LEASES_ALL);
+    }
+}
+
+static void void_silent_leases(struct meta_server *s, struct arena *a)
+{
+    struct node_list all = node_list_make(&s->fsm, a);
+    for (size_t i = 0; i < all.count; i++) {
+        void_leases_if_silent(s, all.nodes[i]);
+    }
+}
+
 static void tell_low_nodes(struct meta_server *s, struct arena *a,
                            Sherd__V1__MetaHeartbeatReply *reply)
 {
@@ -534,6 +552,9 @@ struct status *meta_handle_heartbeat(struct fiber *f, struct rpc_context *ctx, c
     }
     reply->gc_watermark = watermark_for_heartbeat(s);
     tell_low_nodes(s, ctx->arena, reply);
+    if (r->node_id == s->options.node_id) { /* That is about once a second. */
+        void_silent_leases(s, ctx->arena);
+    }
     reply->is_confirmed = !status_consume(meta_confirm(f, s)); /* The rest holds without that. */
     status_free(timekeeper_look(f, s)); /* The reply then says that the time is not agreed. */
     reply->time = timekeeper_tell(s, ctx->arena);
@@ -554,6 +575,7 @@ static Sherd__V1__NodeStatus *node_status(struct meta_server *s, struct arena *a
     out->alive =
         n->state != SHERD__V1__NODE_STATE__NODE_GONE && meta_node_alive(s, n->address->node_id);
     out->silent_ms = meta_node_silent_ms(s, n->address->node_id);
+    void_leases_if_silent(s, n); /* before the caller acts on that */
     const struct meta_node_seen *seen = meta_node_seen(s, n->address->node_id);
     out->disk = n->state != SHERD__V1__NODE_STATE__NODE_GONE ? meta_disk_status(seen, a) : NULL;
     out->room = seen != NULL ? seen->room : 0;

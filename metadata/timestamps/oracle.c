@@ -18,6 +18,7 @@
 
 #include "base/check.h"
 #include "base/log.h"
+#include "base/loop/lease_guard.h"
 #include "base/loops.h"
 #include "base/mem.h"
 #include "base/metrics.h"
@@ -96,7 +97,9 @@ static void note_asked(struct meta_server *s)
 static void share_renew(struct meta_server *s)
 {
     s->tso_seen = s->tso.last;
+    uint64_t now = loop_clock_ns(s->loop);
     group_lease_copy(s->group, &s->tso_share->until_ns);
+    __atomic_store_n(&s->tso_share->copied_ns, now, __ATOMIC_SEQ_CST);
     timer_start(s->loop, &s->tso_share_timer, ms_to_ns(SHARE_RENEW_MS));
 }
 
@@ -148,8 +151,10 @@ void meta_oracle_unshare(struct fiber *f, struct meta_server *s)
 
 bool oracle_share_take(struct oracle_share *x, struct loop *l, uint64_t *out_ts)
 {
+    uint64_t copied_ns = __atomic_load_n(&x->copied_ns, __ATOMIC_SEQ_CST); /* It is stored last. */
     uint64_t until_ns = __atomic_load_n(&x->until_ns, __ATOMIC_SEQ_CST);
-    if (until_ns == 0 || loop_index(l) >= loops_up(l)) {
+    if (until_ns == 0 || loop_index(l) >= loops_up(l) ||
+        copied_ns < lease_guard_check(l, META_GROUP_ID)) {
         return false;
     }
     struct tso *tso = __atomic_load_n(&x->tso, __ATOMIC_SEQ_CST);
@@ -157,6 +162,7 @@ bool oracle_share_take(struct oracle_share *x, struct loop *l, uint64_t *out_ts)
         !tso_take(tso, tso_now_ms(tso, loop_clock_ns(l)), 1, out_ts)) {
         return false;
     }
+    lease_guard_note_input(l);
     metric_add(x->taken, 1);
     return true;
 }

@@ -6,6 +6,7 @@
 #include "router_internal.h"
 #include "table_users.h"
 
+#include "base/loop/lease_guard.h"
 #include "base/order.h"
 
 #include <assert.h>
@@ -15,10 +16,21 @@
 
 static_assert(LEASE_MS < ROUTER_SILENCE_MS * 9 / 10, "clocks may run at different rates");
 
+bool router_uses_quorum_reads(const struct router *r)
+{
+    return r->config->quorum_reads || lease_guard_distrusts_clock(r->loop);
+}
+
+static bool is_running(const struct router *r)
+{
+    return loop_clock_ns(r->loop) < r->lease_until_ns &&
+           lease_guard_check(r->loop, LEASES_ALL) + ms_to_ns(LEASE_MS) <= r->lease_until_ns;
+}
+
 uint64_t catalog_lease_gaps(const struct router *r)
 {
-    bool has_run_out = r->lease_until_ns != 0 && loop_clock_ns(r->loop) >= r->lease_until_ns;
-    return r->lease_gaps + (has_run_out || r->config->quorum_reads);
+    bool has_run_out = r->lease_until_ns != 0 && !is_running(r);
+    return r->lease_gaps + (has_run_out || router_uses_quorum_reads(r));
 }
 
 void router_lease_granted(struct router *r, uint64_t sent_ns, uint64_t revision)
@@ -35,7 +47,7 @@ bool catalog_lease_is_possible(const struct router *r)
 
 bool catalog_lease_holds(const struct router *r)
 {
-    return !r->config->quorum_reads && loop_clock_ns(r->loop) < r->lease_until_ns &&
+    return is_running(r) && !router_uses_quorum_reads(r) &&
            meta_revision(r->meta) >= r->lease_revision && catalog_lease_is_possible(r);
 }
 
@@ -59,7 +71,7 @@ struct status *catalog_lease_for_names(struct fiber *f, struct router *r, enum w
         return NULL;
     }
     /* The leader may be lost during an announcement, so this wait ends with the lease. */
-    while (loop_clock_ns(r->loop) < r->lease_until_ns) {
+    while (is_running(r)) {
         if (meta_revision(r->meta) >= r->lease_revision && !lock_queue_has_announcement(r)) {
             return NULL;
         }

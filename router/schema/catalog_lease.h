@@ -10,8 +10,8 @@
  * if the change did not wait for it, which happens after ROUTER_SILENCE_MS without a heartbeat.
  *
  * The lease covers that case. It runs from the sending of a heartbeat that a confirmed leader has
- * answered, is shorter than that silence, and needs the revision that the answer named. With
- * raft.quorum_reads it never holds and always counts as having run out, except for names.
+ * answered, is shorter than that silence, and needs the revision that the answer named. It also
+ * ends when base/loop/lease_guard.h voids it. With quorum reads it never holds and always counts as having run out, except for names.
  *
  * Thread rule: the node's loop.
  */
@@ -20,6 +20,8 @@
 
 #include "router/env.h"
 
+/* Whether this node relies on no lease: it has raft.quorum_reads, or its clock was seen to stop. */
+bool router_uses_quorum_reads(const struct router *r);
 /* False before cluster version 5, when other routers may announce nothing. */
 bool catalog_lease_is_possible(const struct router *r);
 /* Whether no change can have been made without waiting for this router to see it. */
@@ -35,7 +37,7 @@ enum without_lease {
 };
 
 /* As catalog_lease_renew(), for the names of a statement. Every statement comes here, so this relies
- * on the clock even with raft.quorum_reads, and `how` says what to do if the lease has run out. */
+ * on the lease even with quorum reads, and `how` says what to do if the lease has run out. */
 struct status *catalog_lease_for_names(struct fiber *f, struct router *r,
                                        enum without_lease how) STATUS_MUST_CHECK;
 /* Does what `how` says, even if the lease holds. */

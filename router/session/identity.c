@@ -12,6 +12,7 @@
 
 #include "analyze/rights.h"
 #include "base/log.h"
+#include "base/loop/lease_guard.h"
 #include "base/mem.h"
 
 #include <stdio.h>
@@ -318,7 +319,9 @@ static struct status *renew(struct fiber *f, struct router *r)
     if (catalog_lease_is_possible(r)) {
         return catalog_lease_renew(f, r);
     }
-    bool holds = !r->config->quorum_reads && loop_clock_ns(r->loop) < r->rights_until_ns;
+    bool holds =
+        lease_guard_check(r->loop, LEASES_ALL) + ms_to_ns(RIGHTS_LEASE_MS) <= r->rights_until_ns &&
+        !router_uses_quorum_reads(r) && loop_clock_ns(r->loop) < r->rights_until_ns;
     return holds ? NULL : refresh(f, r);
 }
 

@@ -9,6 +9,7 @@
 
 #include "base/cpu.h"
 #include "base/log.h"
+#include "base/loop/lease_guard.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -536,6 +537,10 @@ void probe_round(struct links *l)
         } else {
             forget(p);
         }
+        if (l->has_replicas &&
+            probe_is_watched(p, PORT_GRPC)) { /* It may become the metadata leader. */
+            lease_guard_prepare(l->o.loop, p->node_id);
+        }
         calls_round(p, is_silent(p));
         for (unsigned port = 0; port < PORTS; port++) {
             show(p, port);
@@ -589,10 +594,12 @@ static void compare_clocks(struct link_peer *p, const struct frame *f, uint64_t 
         int64_t lost_ms = (int64_t)(theirs - now - allowed) / (int64_t)ms_to_ns(1);
         if (lost_ms >= CLOCK_LAG_MIN_MS) {
             metric_add(p->owner->m_clock_lags, 1);
+            lease_guard_clock_has_stopped(p->owner->o.loop);
             LOGW("links",
                  "this node's clock has lost at least %" PRId64 " ms against that of node %" PRIu64
-                 ": the machine was paused, or one of the clocks runs at a wrong rate",
-                 lost_ms, p->node_id);
+                 ": the machine was paused, or one of the clocks runs at a wrong rate. The node "
+                 "uses quorum reads for %u minutes",
+                 lost_ms, p->node_id, LEASE_DISTRUST_MINUTES);
         } else if ((int64_t)allowed < lead_max) {
             lead_max = (int64_t)allowed;
         }

@@ -7,6 +7,7 @@
 #include "base/audit.h"
 #include "base/config/outside.h"
 #include "base/loop/host_clock.h"
+#include "base/loop/lease_guard.h"
 #include "base/mem.h"
 #include "base/tls.h"
 #include "node_encryption.h"
@@ -25,7 +26,6 @@ enum {
     SAMPLES = TREND_MINUTES + 1,
     ID_WARNING_DAYS = 365,
     RATE_MINUTES = 5,
-    CLOCK_MINUTES = 15,
     SLOW_SYNC_POWER = 17, /* 2^17 microseconds are 131 ms */
 };
 
@@ -37,7 +37,6 @@ enum figure {
     FAILED_BACKUPS,
     REFUSED_LOGINS,
     LOST_AUDIT_LINES,
-    CLOCK_LAGS,
     OTHER_CLUSTER,
     FREE_BYTES,
     OBJECT_IDS,
@@ -56,7 +55,6 @@ static const char *const metric_names[SLOW_SYNCS] = {
     [FAILED_BACKUPS] = "sherd_archive_failures_total",
     [REFUSED_LOGINS] = "sherd_logins_refused_total",
     [LOST_AUDIT_LINES] = "sherd_audit_lines_lost_total",
-    [CLOCK_LAGS] = "sherd_clock_lags_total",
     [OTHER_CLUSTER] = "sherd_raft_other_cluster_total",
     [FREE_BYTES] = "sherd_disk_free_bytes",
     [OBJECT_IDS] = "sherd_object_ids_used",
@@ -232,11 +230,12 @@ void self_check_judge(struct self_check *c, const struct node *n, struct diagnos
     judge_installation(id, l);
     clock_judge_own(n, l);
     judge_logins(n, l);
-    if (!n->config->quorum_reads && growth(c, CLOCK_LAGS, CLOCK_MINUTES) > 0) {
+    if (!n->config->quorum_reads && lease_guard_distrusts_clock(n->loop)) {
         diagnosis_add(l, CONDITION_CLOCK_LAGS,
                       "the clock of node %" PRIu64
-                      " has stopped, or run slower than another node's, in the last %d minutes",
-                      id, CLOCK_MINUTES);
+                      " has stopped, or run slower than another one, in the last %u minutes, so "
+                      "the node uses quorum reads",
+                      id, LEASE_DISTRUST_MINUTES);
     }
     if (mem_limit() > 0 && mem_used() > mem_limit() / 10 * 9) {
         diagnosis_add(l, CONDITION_MEMORY_SHORT,

@@ -8,8 +8,10 @@
 #include "leases.h"
 
 #include "base/buggify.h"
+#include "base/loop/lease_guard.h"
 #include "base/loop/time_use.h"
 #include "base/mem.h"
+#include "base/order.h"
 #include "base/scoped.h"
 #include "replication/lease_loan.h"
 
@@ -80,10 +82,19 @@ static uint64_t quiet_ns(const struct replica *r, const struct watched_table *t)
     return ms_to_ns(ms != 0 ? ms : QUIET_MS) << t->doublings;
 }
 
-static void drop_expired(struct lease_holders *h, uint64_t now)
+/* For a holder that has not given its lease up. Its clock may have stopped. */
+static void send_notice(const struct replica *r, uint64_t node_id)
+{
+    lease_guard_tell(r->server->loop, node_id, r->shard_id);
+}
+
+/* The node `asking` stays, because a notice would void the lease that it is about to get. */
+static void drop_expired(const struct replica *r, struct lease_holders *h, uint64_t now,
+                         uint64_t asking)
 {
     for (size_t i = h->count; i > 0; i--) {
-        if (h->at[i - 1].until_ns <= now) {
+        if (h->at[i - 1].until_ns <= now && h->at[i - 1].node_id != asking) {
+            send_notice(r, h->at[i - 1].node_id);
             h->at[i - 1] = h->at[--h->count];
         }
     }
@@ -111,7 +122,7 @@ static void forget_one(struct replica *r)
     struct watched_table *t = r->grants.tables;
     uint64_t now = now_ns(r);
     HASH_DEL(r->grants.tables, t);
-    drop_expired(&t->holders, now);
+    drop_expired(r, &t->holders, now, 0);
     if (t->holders.count == 0 && !t->is_revoking && now - t->asked_ns > 2 * quiet_ns(r, t)) {
         mem_free(t);
     } else {
@@ -170,7 +181,7 @@ static void grant_table(struct replica *r, const struct part *p, struct lease_ho
             t->granted_ns = now;
         }
     }
-    drop_expired(&t->holders, now);
+    drop_expired(r, &t->holders, now, holder.node_id);
     if (t->newest == 0) {
         out->retry_ms = (uint32_t)((t->written_ns + quiet_ns(r, t) - now) / ms_to_ns(1)) + 1;
     } else if (add_holder(&t->holders, holder)) {
@@ -245,8 +256,9 @@ static struct status *tell_holders(struct fiber *f, struct replica *r, uint32_t 
         uint64_t outer = limit_deadline(f, h->at[i].until_ns);
         if (!status_consume(rpc_wait(f, &calls[i]))) {
             out_answered->at[out_answered->count++] = h->at[i];
-        } else if (h->at[i].until_ns > silent_until_ns) {
-            silent_until_ns = h->at[i].until_ns;
+        } else {
+            send_notice(r, h->at[i].node_id);
+            silent_until_ns = max_u64(silent_until_ns, h->at[i].until_ns);
         }
         fiber_set_deadline(f, outer);
     }
@@ -256,7 +268,7 @@ static struct status *tell_holders(struct fiber *f, struct replica *r, uint32_t 
 static void end_grants(struct replica *r, struct watched_table *t, struct lease_holders *all)
 {
     uint64_t now = now_ns(r);
-    drop_expired(&t->holders, now);
+    drop_expired(r, &t->holders, now, 0);
     if (t->newest != 0 && now - t->granted_ns >= OLD_LEASE_FACTOR * quiet_ns(r, t)) {
         t->doublings = 0;
     } else if (t->newest != 0 && t->holders.count > 0 && t->doublings < QUIET_DOUBLINGS) {
@@ -266,6 +278,7 @@ static void end_grants(struct replica *r, struct watched_table *t, struct lease_
     t->written_ns = now;
     for (size_t i = 0; i < t->holders.count; i++) {
         if (!add_holder(all, t->holders.at[i])) {
+            send_notice(r, t->holders.at[i].node_id);
             r->grants.forgotten_until_ns = group_lent_until_ns(r->group);
         }
     }

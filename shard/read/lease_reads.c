@@ -9,6 +9,7 @@
 #include "leases.h"
 
 #include "base/buggify.h"
+#include "base/loop/lease_guard.h"
 #include "base/mem.h"
 #include "base/scoped.h"
 
@@ -36,6 +37,7 @@ struct held_table {
     uint32_t table_id;
     unsigned reads, reads_in_use; /* since read_ns; how many are enough */
     uint64_t read_ns, wanted_until_ns, ask_from_ns;
+    uint64_t asked_ns;
     uint64_t until_ns; /* The lease ends then. The rest is as the leader has told it. */
     uint64_t newest, index, epoch, high;
 };
@@ -77,6 +79,7 @@ static void take_reply(struct replica *r, const Sherd__V1__LeaseReply *reply, ui
         if (t != NULL && lease->newest == 0) {
             t->ask_from_ns = sent_ns + ms_to_ns(lease->retry_ms);
         } else if (t != NULL && until_ns > t->until_ns) {
+            t->asked_ns = sent_ns;
             t->until_ns = until_ns;
             t->newest = lease->newest;
             t->index = lease->index;
@@ -189,6 +192,8 @@ static void renew(struct fiber *f, struct shard_server *s, void *arg)
 static bool is_leased(const struct replica *r, const struct held_table *t, uint64_t now)
 {
     return t != NULL && now < t->until_ns && t->epoch == r->state->epoch &&
+           t->asked_ns >= lease_guard_check(r->server->loop, r->shard_id) &&
+           !lease_guard_distrusts_clock(r->server->loop) &&
            (group_applied_index(r->group) >= t->index || bug_on(BUG_LEASE_READ_EARLY));
 }
 

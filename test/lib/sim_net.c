@@ -257,6 +257,11 @@ void sim_net_block(struct sim_net *net, uint64_t from, uint64_t to, bool blocked
     net->blocked[from][to] = blocked && from != to;
 }
 
+bool sim_net_is_blocked(const struct sim_net *net, uint64_t from, uint64_t to)
+{
+    return net->blocked[from][to];
+}
+
 void sim_net_unblock_all(struct sim_net *net)
 {
     memset(net->blocked, 0, sizeof net->blocked);

@@ -66,6 +66,7 @@ void sim_net_filter(struct sim_net *net,
                                struct slice bytes),
                     void *ctx);
 void sim_net_block(struct sim_net *net, uint64_t from, uint64_t to, bool blocked);
+bool sim_net_is_blocked(const struct sim_net *net, uint64_t from, uint64_t to);
 void sim_net_unblock_all(struct sim_net *net);
 void sim_net_loss(struct sim_net *net, unsigned per_mille);
 /* delay_max_us on top of the base delay of 100 to 400 us. */

@@ -3,7 +3,8 @@
  *
  * WALL_CLOCK names a file that holds a struct setting. It is read for each call, without a lock and
  * without malloc(), because the allocator reads clocks too. The monotonic clocks are not changed.
- * With BOOT_CLOCK in its place, it moves CLOCK_BOOTTIME instead, on which leases rely.
+ * With BOOT_CLOCK in its place, it moves CLOCK_BOOTTIME instead, on which leases rely. ALL_CLOCKS moves
+ * that and the wall clock together, as a hypervisor does that pauses a machine.
  */
 #include <dlfcn.h>
 #include <fcntl.h>
@@ -24,6 +25,7 @@ struct setting {
 static __typeof__(&clock_gettime) next_clock_gettime;
 static const char *path;
 static clockid_t moved_clock;
+static int moves_wall_clock_too;
 
 __attribute__((constructor)) static void attach(void)
 {
@@ -31,15 +33,28 @@ __attribute__((constructor)) static void attach(void)
     path = getenv("WALL_CLOCK");
     moved_clock = path != NULL ? CLOCK_REALTIME : CLOCK_BOOTTIME;
     path = path != NULL ? path : getenv("BOOT_CLOCK");
+    moves_wall_clock_too = path == NULL;
+    path = path != NULL ? path : getenv("ALL_CLOCKS");
 }
 
-static void move(struct timespec *t)
+static struct setting read_setting(int fd)
 {
     struct setting s;
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
-    if (fd < 0 || read(fd, &s, sizeof(s)) != (ssize_t)sizeof(s)) {
+    if (pread(fd, &s, sizeof(s), 0) != (ssize_t)sizeof(s)) {
         abort();
     }
+    return s;
+}
+
+/* The process may be stopped anywhere in here, and a time must not be combined with a setting of another moment. */
+static void read_moved(clockid_t clock, struct timespec *t)
+{
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    struct setting s;
+    do {
+        s = read_setting(fd);
+        next_clock_gettime(clock, t);
+    } while (read_setting(fd).offset_ns != s.offset_ns);
     close(fd);
     int64_t elapsed_ns = t->tv_sec * NS_PER_S + t->tv_nsec - s.since_ns;
     int64_t ns = s.since_ns + s.offset_ns + (int64_t)((double)elapsed_ns * s.rate);
@@ -52,8 +67,10 @@ int clock_gettime(clockid_t clock, struct timespec *out)
         return (int)syscall(SYS_clock_gettime, clock, out);
     }
     int result = next_clock_gettime(clock, out);
-    if (result == 0 && clock == moved_clock && path != NULL) {
-        move(out);
+    if (result == 0 &&
+        (clock == moved_clock || (clock == CLOCK_REALTIME && moves_wall_clock_too)) &&
+        path != NULL) {
+        read_moved(clock, out);
     }
     return result;
 }

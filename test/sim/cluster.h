@@ -56,6 +56,7 @@ struct cluster_node {
     bool is_up;     /* has a living loop */
     bool is_booted; /* serves */
     bool is_paused, is_clock_stopped;
+    bool has_lost_time;   /* Its clock has stopped since it booted. */
     bool is_gone;         /* for good: removed or lost */
     bool is_stopping;     /* see cluster_stop() */
     bool is_disk_failing; /* its next write ends the node */

@@ -7,6 +7,7 @@
  */
 #include "cluster.h"
 
+#include "base/loop/lease_guard.h"
 #include "base/mem.h"
 #include "base/store/holes.h"
 #include "base/store/range.h"
@@ -40,8 +41,25 @@ static unsigned loops_at_boot(const struct cluster_node *n)
     return 1 + (unsigned)sim_random_below(c->sim, CLUSTER_LOOPS_MAX);
 }
 
+/* A node whose clock has stopped gets every notice, because losing one is the coincidence that sherd does not survive.
+ * The others must be right without notices, so they get them only in even seeds. */
+static void send_notice(void *ctx, uint64_t node_id, uint64_t subject)
+{
+    const struct cluster_node *from = ctx;
+    struct cluster *c = from->cluster;
+    for (uint64_t id = 1; id <= CLUSTER_NODES_MAX; id++) {
+        struct cluster_node *to = &c->nodes[id];
+        if ((node_id == id || node_id == LEASE_HOLDERS_ALL) && to != from && to->is_up &&
+            (to->has_lost_time ||
+             (c->seed % 2 == 0 && !sim_net_is_blocked(c->net, from->id, id)))) {
+            lease_guard_void(to->loop, subject);
+        }
+    }
+}
+
 void cluster_make_loops(struct cluster_node *n)
 {
+    n->has_lost_time = false;
     n->loop_count = loops_at_boot(n);
     n->thread_count = n->cluster->loops > 1 ? CLUSTER_LOOPS_MAX : 1;
     for (unsigned i = 0; i < n->thread_count; i++) {
@@ -49,6 +67,8 @@ void cluster_make_loops(struct cluster_node *n)
         (void)snprintf(name, sizeof(name), i == 0 ? "n%d" : "n%d.%u", (int)n->id, i);
         n->threads[i] = sim_loop_create(n->cluster->sim, name);
         sim_loop_delay_posts(n->threads[i], n->thread_count > 1);
+        lease_guard_use_courier(n->threads[i],
+                                (struct lease_courier){.tell = send_notice, .ctx = n});
     }
     n->loop = n->threads[0];
 }
@@ -76,7 +96,7 @@ void cluster_stop_clock(struct cluster_node *n)
 {
     const double slowest_rate = 1.5e-6; /* A simulated clock counts its rate in millionths. */
     cluster_pause(n, true);
-    n->is_clock_stopped = true;
+    n->is_clock_stopped = n->has_lost_time = true;
     cluster_set_clock(n, slowest_rate, 0);
 }
 

@@ -205,7 +205,7 @@ static void isolate(uint64_t id)
 
 /* A leader stops, with its clients. Half of the time for longer than an election takes, cut off,
  * and with nothing else wrong: the others go on without it, and when it goes on it has not heard of
- * that. If its settings allow that, its clock stops too. Returns how long it is to be left alone then. */
+ * that. Its clock may stop too, as it always does with quorum reads. Returns how long it is to be left alone then. */
 static uint64_t stop_leader(void)
 {
     struct cluster *c = &world.cluster;
@@ -220,7 +220,7 @@ static uint64_t stop_leader(void)
         sim_net_heal(c->net);
         isolate(id);
     }
-    if (n->settings.config.quorum_reads) {
+    if (n->settings.config.quorum_reads || below(3) == 0) {
         cluster_stop_clock(n);
     } else {
         cluster_pause(n, true);

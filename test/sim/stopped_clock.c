@@ -1,7 +1,8 @@
 /*
  * A node is paused with its clocks, as some hypervisors do, while the others change something on which
- * it holds a lease. Each kind of lease gives a stale answer afterwards, and none does with
- * raft.quorum_reads. A commit that the node has sent just before a pause must not take effect after
+ * it holds a lease. Each kind of lease gives a stale answer afterwards if all witnesses of
+ * base/loop/lease_guard.h fail, and none does with any one of them, or with raft.quorum_reads.
+ * A commit that the node has sent just before a pause must not take effect after
  * another session has got its lock. A node that is only cut off, and whose clock runs, must not resolve
  * a name as before. The last part prints what the key costs, in round trips.
  */
@@ -9,6 +10,7 @@
 #include "client.h"
 
 #include "base/log.h"
+#include "base/loop/lease_guard.h"
 #include "base/scoped.h"
 #include "group_impl.h"
 #include "sql/codec.h"
@@ -56,9 +58,15 @@ static const struct stage stages[] = {
      "SELECT pg_advisory_lock(1); SELECT pg_advisory_unlock(1)", "SELECT true"},
 };
 
+enum protection { NONE, QUORUM_READS, NOTICES, WALL_CLOCK, HYPERVISOR, EARLIER_PAUSE, PROTECTIONS };
+
+static const char *const protection_names[PROTECTIONS] = {
+    "no witness",     "raft.quorum_reads",      "notices",
+    "the wall clock", "the hypervisor's clock", "an earlier pause"};
+
 struct run {
     const struct stage *stage;
-    bool quorum_reads;
+    enum protection protection;
     bool is_done, is_resumed, has_answer, is_stale;
     uint64_t group_id, leader; /* of a transfer */
     uint64_t delay_us;         /* of a late commit */
@@ -152,7 +160,7 @@ static void start(struct run *r, uint64_t metadata_leader, uint64_t rows_leader)
     cluster_init(c, 1, NODES);
     c->follow_ms = 0;
     c->config.detours = false;
-    c->config.quorum_reads = r->quorum_reads;
+    c->config.quorum_reads = r->protection == QUORUM_READS;
     for (uint64_t i = 1; i <= NODES; i++) {
         cluster_boot(c, i);
     }
@@ -206,19 +214,79 @@ static bool is_cut(void *ctx, uint64_t from, uint64_t to, unsigned channel, stru
            (r->stage->cut == CUT_ALL || (r->stage->cut == CUT_RAFT && is_raft));
 }
 
+static bool read_true_time(void *ctx, int64_t *out_us)
+{
+    (void)ctx;
+    *out_us = (int64_t)(now() / 1000);
+    return true;
+}
+
+static void protect(const struct run *r)
+{
+    struct cluster *c = &world.cluster;
+    struct cluster_node *n = &c->nodes[VICTIM];
+    for (uint64_t id = 1; id <= NODES && r->protection != NOTICES; id++) {
+        lease_guard_use_courier(c->nodes[id].loop, (struct lease_courier){0});
+    }
+    if (r->protection == HYPERVISOR) {
+        lease_guard_use_hypervisor(n->loop, read_true_time, NULL);
+    } else if (r->protection == EARLIER_PAUSE) { /* It is too short for an election. */
+        sim_run(c->sim, now() + 2 * SECOND, NULL, NULL);
+        cluster_stop_clock(n);
+        sim_run(c->sim, now() + SECOND / 5, NULL, NULL);
+        cluster_pause(n, false);
+        sim_run(c->sim, now() + 2 * SECOND, NULL, NULL);
+    }
+}
+
 static int run_stage(void *ctx)
 {
     struct run *r = ctx;
     struct cluster *c = &world.cluster;
     start(r, r->stage->metadata_leader, r->stage->rows_leader);
+    protect(r);
     run_on(r, VICTIM, victim);
     sim_net_filter(c->net, is_cut, r);
+    uint64_t paused_ns = now();
     cluster_stop_clock(&c->nodes[VICTIM]);
     run_on(r, OTHER, other);
     r->is_resumed = true;
     cluster_pause(&c->nodes[VICTIM], false);
+    if (r->protection == WALL_CLOCK) {
+        cluster_set_clock(&c->nodes[VICTIM], 1, (int64_t)((now() - paused_ns) / 1000));
+    }
     await_done(r);
     return r->is_stale ? EXIT_STALE : 0;
+}
+
+/* ---- a wall clock that is only stepped ---- */
+
+static void step_clock(struct fiber *f, struct cluster_node *n, void *arg)
+{
+    struct run *r = arg;
+    struct client c;
+    client_init(&c, n);
+    sql_must(f, &c, NULL, "SELECT pg_advisory_lock(1)");
+    for (int64_t step_us = 10000; llabs(step_us) < INT64_C(1000000000); step_us *= -10) {
+        cluster_set_clock(n, 1, step_us);
+        sleep_ms(f, 1);
+        uint64_t began_ns = now();
+        sql_must(f, &c, NULL,
+                 "BEGIN; SELECT nextval('s') FROM a, b, w; UPDATE a SET v = v + 1; COMMIT");
+        if (now() - began_ns > SECOND / 20 || lease_guard_distrusts_clock(n->loop) ||
+            !leads(VICTIM, ROWS_SHARD)) {
+            cluster_stuck(&world.cluster, "a step of %lld us costs more than a renewal",
+                          (long long)step_us);
+        }
+    }
+    r->is_done = true;
+}
+
+static int run_steps(void *ctx)
+{
+    start(ctx, OTHER, VICTIM);
+    run_on(ctx, VICTIM, step_clock);
+    return 0;
 }
 
 /* ---- a name that changes its meaning while the node is cut off ---- */
@@ -326,7 +394,8 @@ static void count_round_trips(struct fiber *f, struct cluster_node *n, void *arg
         for (int k = 0; k < REPEATS; k++) {
             sql_must(f, &c, NULL, "%s", statements[i]);
         }
-        printf("quorum_reads %-3s at %-10s %4.1f round trips: %s\n", r->quorum_reads ? "on" : "off",
+        printf("quorum_reads %-3s at %-10s %4.1f round trips: %s\n",
+               r->protection == QUORUM_READS ? "on" : "off",
                n->id == VICTIM ? "the leader" : "a follower",
                (double)(now() - began_ns) / 1000 / ROUND_TRIP_US / REPEATS, statements[i]);
     }
@@ -353,10 +422,10 @@ static void print_line(void *ctx, const char *line)
     puts(line);
 }
 
-static int in_child(int (*body)(void *ctx), const struct stage *stage, bool quorum_reads)
+static int in_child(int (*body)(void *ctx), const struct stage *stage, enum protection protection)
 {
     char text[512] = "";
-    struct run r = {.stage = stage, .quorum_reads = quorum_reads};
+    struct run r = {.stage = stage, .protection = protection};
     int code = child_run(&(struct child_run){body, print_line, &r}, text, sizeof(text));
     if (code != 0 && code != EXIT_STALE) {
         puts(text);
@@ -377,21 +446,22 @@ int main(void)
     bool is_fine = true;
     log_set_level(LOG_ERROR);
     for (size_t i = 0; i < sizeof(stages) / sizeof(*stages); i++) {
-        int without = in_child(run_stage, &stages[i], false);
-        int with = in_child(run_stage, &stages[i], true);
-        printf("%s: %s without the key, %s with it\n", stages[i].name, verdict(without),
-               verdict(with));
-        is_fine &= without == EXIT_STALE && with == 0;
+        for (enum protection p = NONE; p < PROTECTIONS; p++) {
+            int code = in_child(run_stage, &stages[i], p);
+            printf("%s with %s: %s\n", stages[i].name, protection_names[p], verdict(code));
+            is_fine &= code == (p == NONE ? EXIT_STALE : 0);
+        }
     }
     for (size_t i = 0; i < sizeof(late_commits) / sizeof(*late_commits); i++) {
-        int code = in_child(run_late_commit, &late_commits[i], false);
+        int code = in_child(run_late_commit, &late_commits[i], NONE);
         printf("a late commit under %s: %s\n", late_commits[i].name, verdict(code));
         is_fine &= code == 0;
     }
-    int cut_off = in_child(run_cut_off, &shadowed_table, false);
+    int cut_off = in_child(run_cut_off, &shadowed_table, NONE);
     printf("a name at a node that was cut off: %s\n", verdict(cut_off));
     is_fine &= cut_off == 0;
-    is_fine &= in_child(run_costs, NULL, false) == 0;
-    is_fine &= in_child(run_costs, NULL, true) == 0;
+    is_fine &= in_child(run_steps, NULL, NONE) == 0;
+    is_fine &= in_child(run_costs, NULL, NONE) == 0;
+    is_fine &= in_child(run_costs, NULL, QUORUM_READS) == 0;
     return is_fine ? EXIT_SUCCESS : EXIT_FAILURE;
 }

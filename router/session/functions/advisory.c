@@ -22,10 +22,12 @@
 
 #include "base/check.h"
 #include "base/log.h"
+#include "base/loop/lease_guard.h"
 #include "base/loops.h"
 #include "base/mem.h"
 #include "base/scoped.h"
 #include "metadata/advisory_client.h"
+#include "schema/catalog_lease.h"
 
 #define IDLE_MS 30000u   /* without any lock: the router leaves */
 #define ASK_MS 1000u     /* who waits asks again so often */
@@ -284,10 +286,17 @@ static struct status *renew_now(struct fiber *f, struct router *r)
     return st;
 }
 
+static bool needs_renewal(struct router *r)
+{
+    uint64_t void_ns = lease_guard_check(r->loop, LEASES_ALL);
+    return r->advisory->until_ns < void_ns + ms_to_ns(meta_advisory_times.lease_ms) ||
+           router_uses_quorum_reads(r);
+}
+
 struct status *advisory_check(struct fiber *f, struct session *s)
 {
     struct status *st = NULL;
-    if (s->advisory.holds != NULL && s->router->config->quorum_reads) {
+    if (s->advisory.holds != NULL && needs_renewal(s->router)) {
         st = renew_now(f, s->router);
     }
     if (s->advisory.holds != NULL && is_over(s->router)) {

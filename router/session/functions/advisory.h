@@ -82,7 +82,7 @@ void advisory_unlock_all(struct fiber *f, struct session *s); /* those of the se
 void advisory_close(struct fiber *f, struct session *s);
 
 /* A2: the session may go on, or what its client has to hear: it has ended. It parks only with
- * raft.quorum_reads, to ask the leader whether the locks still hold. */
+ * quorum reads or a void lease, to ask the leader whether the locks still hold. */
 struct status *advisory_check(struct fiber *f, struct session *s) STATUS_MUST_CHECK;
 
 /* What the leader knows of all routers; in the arena. */

@@ -2,6 +2,7 @@
 #include "sequence_blocks.h"
 
 #include "base/buggify.h"
+#include "base/loop/lease_guard.h"
 #include "base/mem.h"
 #include "base/metrics.h"
 #include "base/scoped.h"
@@ -183,6 +184,14 @@ struct moment {
     uint64_t requests; /* that the node had made by then */
 };
 
+/* Blocks that were fetched before then are void. With quorum reads, that is `otherwise_ns`. */
+static uint64_t void_before_ns(struct router *r, const struct sequence_block *b,
+                               uint64_t otherwise_ns)
+{
+    uint64_t void_ns = lease_guard_check(r->loop, lease_of_sequence(b->id));
+    return router_uses_quorum_reads(r) ? otherwise_ns : void_ns;
+}
+
 static struct moment moment_of(struct router *r, struct sequence_block *b)
 {
     return (struct moment){.ns = loop_clock_ns(r->loop),
@@ -220,7 +229,7 @@ struct sequence_rest sequence_block_rest(struct router *r, struct sequence_block
 {
     /* Callers want to know whether the last value is recent, which that of a kept block need not be. */
     struct moment now = {.ns = loop_clock_ns(r->loop),
-                         .fetched_from_ns = r->config->quorum_reads ? UINT64_MAX : 0};
+                         .fetched_from_ns = void_before_ns(r, b, UINT64_MAX)};
     pthread_mutex_lock(&b->shared->lock);
     struct sequence_rest rest = rest_of(b->shared, now);
     pthread_mutex_unlock(&b->shared->lock);
@@ -564,7 +573,7 @@ static struct status *fetch(struct fiber *f, struct router *r, struct sequence_b
     if (x->since.is_ordered) {
         q.ordered_for = r->node_id;
         q.shared_count = limited(s->wanted, d);
-        q.may_hold = !r->config->quorum_reads;
+        q.may_hold = !router_uses_quorum_reads(r);
         q.may_log_ahead = x->may_log_ahead;
         q.recalled_in = x->recalled_in;
     }
@@ -742,12 +751,12 @@ struct status *sequence_block_draw(struct fiber *f, struct router *r, struct seq
                                    const struct sequence_call *call, struct sequence_values *out)
 {
     struct draw x = {.desc = call->desc, .wanted = call->wanted, .may_log_ahead = call->may_keep};
-    x.may_keep = call->may_keep && !call->is_ordered && !r->config->quorum_reads;
+    x.may_keep = call->may_keep && !call->is_ordered && !router_uses_quorum_reads(r);
     x.wanted = value_count(x.desc) < RUN_RANGE ? 1 : x.wanted;
     x.caller = (uintptr_t)call->caller;
     x.session = call->may_keep ? call->connected_us : 0;
     x.since = x.may_keep ? moment_of(r, b) : (struct moment){.ns = loop_clock_ns(r->loop)};
-    x.since.fetched_from_ns = r->config->quorum_reads ? call->statement_ns : 0;
+    x.since.fetched_from_ns = void_before_ns(r, b, call->statement_ns);
     x.since.is_ordered = call->is_ordered;
     struct sequence_block *used SCOPED(leave_block) = use_block(b);
     if (!take_or_queue(used->shared, &x)) {

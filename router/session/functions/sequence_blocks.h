@@ -18,7 +18,8 @@
  * A call that has to be *ordered* across nodes may use a block only if that is *exclusive*, or was
  * requested after the call began. The metadata leader decides which kind a node gets (T7).
  *
- * With raft.quorum_reads, a block serves only the statements that had begun when it was fetched.
+ * With quorum reads, a block serves only the statements that had begun when it was fetched. Otherwise
+ * base/loop/lease_guard.h can void it.
  */
 #ifndef ROUTER_SESSION_SEQUENCE_BLOCKS_H
 #define ROUTER_SESSION_SEQUENCE_BLOCKS_H

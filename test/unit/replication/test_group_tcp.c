@@ -6,6 +6,7 @@
 
 #include "../../lib/log_fsm.h"
 
+#include "base/loop/lease_guard.h"
 #include "base/loop_uv.h"
 #include "base/mem.h"
 #include "base/store.h"
@@ -15,6 +16,8 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
 
 #define NODES 3
 #define GROUP 7
@@ -364,10 +367,41 @@ static void strangers_are_disconnected(void **state)
     run(1, strangers);
 }
 
+static void notices(struct fiber *f, struct world *w)
+{
+    enum { SUBJECT = GROUP + 1, OTHER_SUBJECT };
+    open_all(f, w);
+    uint64_t asked_ns = loop_clock_ns(w->loop);
+    while (lease_guard_check(w->loop, SUBJECT) <= asked_ns ||
+           lease_guard_check(w->loop, OTHER_SUBJECT) > asked_ns) {
+        lease_guard_prepare(w->loop,
+                            1); /* All nodes share the loop's guard, and the last one's courier. */
+        lease_guard_tell(w->loop, 1, SUBJECT);
+        assert_ok(fiber_sleep(f, ms_to_ns(5)));
+    }
+
+    int ends[2]; /* A line that no loop reads. */
+    assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM, 0, ends), 0);
+    assert_ok(lease_guard_add_line(w->loop, ends[0]));
+    assert_int_equal(write(ends[1], "x", 1), 1);
+    assert_ok(fiber_sleep(f, 1)); /* A request arrives. */
+    assert_true(lease_guard_check(w->loop, OTHER_SUBJECT) > asked_ns);
+    lease_guard_remove_line(w->loop, ends[0]);
+    close(ends[0]);
+    close(ends[1]);
+}
+
+static void a_notice_voids_its_subject_and_all_while_it_waits(void **state)
+{
+    (void)state;
+    run(NODES, notices);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(single_voter_leads_at_once),
+        cmocka_unit_test(a_notice_voids_its_subject_and_all_while_it_waits),
         cmocka_unit_test(three_voters_elect_and_replicate),
         cmocka_unit_test(transfer_moves_leadership),
         cmocka_unit_test(a_restarted_peer_catches_up),

@@ -3,6 +3,8 @@
 
 #include "group_world.h"
 
+#include "base/loop/lease_guard.h"
+
 enum { SHORT_MS = 300, LONG_MS = 10000, LONG_PROMISE_MS = LONG_MS / 5 * 3 };
 static const struct version newest = {.now = VERSION_TO};
 
@@ -164,6 +166,41 @@ static void quorum_reads_use_no_lease(void **state)
     cluster_stop(&c);
 }
 
+static void read_once(struct fiber *f, struct node *n)
+{
+    assert_ok(group_read_barrier(f, n->group));
+}
+
+static void a_void_lease_needs_a_new_ping(void **state)
+{
+    (void)state;
+    struct cluster c;
+    struct node *n = start(&c);
+    lease_guard_void(n->loop, GROUP + 1);
+    assert_true(group_lease_valid(n->group));
+    lease_guard_void(n->loop, GROUP);
+    assert_false(group_lease_valid(n->group));
+    on(n, write_one); /* Its echoes could as well be from before a pause. */
+    assert_false(group_lease_valid(n->group));
+    on(n, read_once);
+    assert_true(group_lease_valid(n->group));
+    cluster_stop(&c);
+}
+
+static void a_stopped_clock_is_distrusted_for_an_hour(void **state)
+{
+    (void)state;
+    struct cluster c;
+    struct node *n = start(&c);
+    lease_guard_clock_has_stopped(n->loop);
+    on(n, read_once);
+    assert_false(group_lease_valid(n->group));
+    pass(&c, LEASE_DISTRUST_MINUTES * UINT64_C(60000));
+    on(n, read_once);
+    assert_true(group_lease_valid(n->group));
+    cluster_stop(&c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -173,6 +210,8 @@ int main(void)
         cmocka_unit_test(earlier_releases_are_assumed_to_promise_the_least),
         cmocka_unit_test(a_refused_message_gets_no_echo),
         cmocka_unit_test(quorum_reads_use_no_lease),
+        cmocka_unit_test(a_void_lease_needs_a_new_ping),
+        cmocka_unit_test(a_stopped_clock_is_distrusted_for_an_hour),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
