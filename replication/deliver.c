@@ -198,6 +198,37 @@ void deliver_append_result_now(struct group *g, uint64_t node_id, uint64_t from,
     recv_message(g, node_id, from, &rm);
 }
 
+/*
+ * A follower that refuses a message which was sent after its acknowledgement has lost entries: its machine was
+ * reverted to a snapshot (disks.h). The library takes that for a late answer, and would never send them again.
+ * The echo dates the message only if the two have the same timeout, but a mistake costs just a probe.
+ */
+static void notice_lost_entries(struct group *g, struct follower *f,
+                                const struct wire_append_result *a)
+{
+    struct raft *r = &g->raft;
+    uint64_t kept = a->last_index < a->rejected ? a->last_index : a->rejected - 1;
+    if (kept >= f->acked || a->rejected > raft_log_last(r) ||
+        a->echo_ns <= f->acked_ns + lease_length_ns(&g->host->opt)) {
+        return;
+    }
+    LOGW("raft", "group %llu: replica %llu has lost the entries after %llu, and is sent them again",
+         (unsigned long long)g->id, (unsigned long long)f->replica_id, (unsigned long long)kept);
+    f->acked = 0;
+    for (unsigned i = 0; i < r->configuration.n; i++) {
+        struct raft_progress *p = &r->leader_state.progress[i];
+        if (r->configuration.servers[i].id != f->replica_id) {
+            continue;
+        }
+        p->match_index = 0;
+        if (p->state !=
+            PROGRESS_SNAPSHOT) { /* The library then takes this answer for that of a probe. */
+            p->state = PROGRESS_PROBE;
+            p->next_index = a->rejected + 1;
+        }
+    }
+}
+
 static void deliver_append_result(struct group *g, uint64_t node_id, const struct wire_message *m)
 {
     struct raft *r = &g->raft;
@@ -206,6 +237,9 @@ static void deliver_append_result(struct group *g, uint64_t node_id, const struc
         struct follower *f = group_follower(g, m->from);
         if (f != NULL) {
             lease_take_echo(g, f, a->echo_ns);
+        }
+        if (f != NULL && a->rejected != 0) {
+            notice_lost_entries(g, f, a);
         }
         if (f != NULL && a->rejected == 0 && a->last_index > f->acked) {
             f->acked = a->last_index;

@@ -74,7 +74,8 @@ static struct status *older_copy(uint64_t witness, uint64_t heard, uint64_t here
                                    witness, heard, here);
     return status_hint(
         status_detail(st, "It may have acknowledged rows that it no longer has. A disk that loses "
-                          "synced writes in a power failure looks the same."),
+                          "synced writes in a power failure looks the same, and so does a machine "
+                          "that was reverted to a snapshot."),
         "Move the directory away and let the machine join as a new node. If all nodes were "
         "restored from disk snapshots, see sherdd --accept-old-disk.");
 }
@@ -279,10 +280,10 @@ static struct status *mark_stale(struct store *log, uint64_t witness, uint64_t h
     return older_copy(witness, heard, here);
 }
 
-static void refuse_self(struct group_host *h, uint64_t witness, uint64_t heard)
+static void refuse_self(struct group_host *h, uint64_t witness, uint64_t heard, uint64_t here)
 {
     const struct group_host_options *o = &h->opt;
-    struct status *st = mark_stale(o->log, witness, heard, h->disks->began);
+    struct status *st = mark_stale(o->log, witness, heard, here);
     if (o->on_old_disk != NULL) {
         o->on_old_disk(o->ctx, st);
     } else {
@@ -325,11 +326,12 @@ bool disks_admit(struct group_host *h, uint64_t from_node, const struct wire_rea
     const struct wire_note *n = &envelope->note;
     pthread_mutex_lock(&d->mutex);
     bool was_refused = d->is_refused;
-    d->is_refused |= n->your_incarnation != h->incarnation && n->your_writes > d->began;
+    uint64_t here = n->your_incarnation == h->incarnation ? d->writes : d->began;
+    d->is_refused |= n->your_writes > here;
     if (d->is_refused) {
         pthread_mutex_unlock(&d->mutex);
         if (!was_refused) {
-            refuse_self(h, from_node, n->your_writes);
+            refuse_self(h, from_node, n->your_writes, here);
         }
         return false;
     }

@@ -16,6 +16,9 @@
  *    has passed: one that knows nothing must not get a vote while one that knows better is up.
  *  5 A node that has registered a new address skips many numbers. The directory at its old address
  *    stays below them, although its process may have been cut off and still be writing.
+ *  6 A machine that is reverted with its memory keeps its process. Who is told of a number that its own process
+ *    has not reached ends as in 2. Beats carry the numbers too, so this needs no group that is awake. If the
+ *    process has got as far again before it hears a witness, its leaders still resend what it lacks (deliver.c).
  *
  * Records, of group 0 and kind DISK, which the first release passes over:
  *

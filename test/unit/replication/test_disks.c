@@ -3,8 +3,11 @@
 #include "group_world.h"
 
 #include "cmocka_all.h"
+#include "replication/homes.h"
 #include "replication/witness.h"
 #include "simulated/mem_disk.h"
+
+#include "base/loop/lease_guard.h"
 
 struct world {
     struct cluster c;
@@ -69,15 +72,20 @@ static void begin(struct world *w)
     write_some(w);
 }
 
+static void copy_disk(struct world *w, const struct node *n)
+{
+    w->copy = mem_disk_create(9);
+    copy_store(n->log, w->copy, "log");
+    copy_store(n->state, w->copy, "state");
+}
+
 /* All are down. Node 2 is as it was when node 1 went, which only node 3 can know. */
 static void put_a_copy_back(struct world *w)
 {
     struct node *n = &w->c.nodes[2];
     begin(w);
     halt(&w->c.nodes[1], 0);
-    w->copy = mem_disk_create(9);
-    copy_store(n->log, w->copy, "log");
-    copy_store(n->state, w->copy, "state");
+    copy_disk(w, n);
     write_some(w);
     halt(n, 0);
     halt(&w->c.nodes[3], 0);
@@ -169,6 +177,74 @@ static void a_replaced_process_never_counts_again(void **state)
     cluster_stop(&w.c);
 }
 
+/* ---- a machine that is reverted with its memory ---- */
+
+/* A follower goes back to before three entries, after the group has fallen asleep. No peer sees a new process. */
+static struct node *revert_follower(struct world *w, bool has_written_as_much)
+{
+    begin(w);
+    struct node *first = wait_leader(&w->c), *n = &w->c.nodes[first->id % 3 + 1];
+    copy_disk(w, n);
+    write_some(w);
+    pass(&w->c, 7000);
+    assert_true(group_is_asleep(first->group));
+    uint64_t incarnation = n->host->incarnation;
+    halt(n, 0);
+    mem_disk_destroy(n->disk);
+    n->disk = w->copy;
+    if (has_written_as_much) {
+        struct store *log;
+        assert_ok(store_mem_open(n->disk, "log", &log));
+        assert_ok(group_accept_old_disk(log, 1000));
+        store_close(log);
+    }
+    w->c.options.witness_wait_ms = 0;
+    boot(n);
+    n->host->incarnation = incarnation;
+    on(n, open_group);
+    return n;
+}
+
+static void a_reverted_follower_stops_at_the_next_beat(void **state)
+{
+    (void)state;
+    struct world w = {0};
+    revert_follower(&w, false);
+    pass(&w.c, 200);
+    assert_int_equal(w.refusals, 1);
+    cluster_stop(&w.c);
+}
+
+static void a_reverted_follower_that_has_written_as_much_catches_up(void **state)
+{
+    (void)state;
+    struct world w = {0};
+    struct node *n = revert_follower(&w, true);
+    struct group *first = leader(&w.c)->group;
+    uint64_t term = group_term(first);
+    assert_true(group_last_index(n->group) < group_last_index(first));
+    group_wake_members(n->group);
+    pass(&w.c, 500);
+    assert_int_equal(group_last_index(n->group), group_last_index(first));
+    assert_int_equal(group_term(first), term);
+    assert_int_equal(w.refusals, 0);
+    cluster_stop(&w.c);
+}
+
+static void a_clock_that_has_gone_back_wakes_the_groups(void **state)
+{
+    (void)state;
+    struct world w = {0};
+    begin(&w);
+    struct node *first = wait_leader(&w.c);
+    pass(&w.c, 7000);
+    assert_true(group_is_asleep(first->group));
+    lease_guard_clock_has_stopped(w.c.nodes[first->id % 3 + 1].loop);
+    pass(&w.c, 100);
+    assert_false(group_is_asleep(first->group));
+    cluster_stop(&w.c);
+}
+
 /* A node that loses power in the middle of a write cannot free it. */
 const char *__asan_default_options(void);
 __attribute__((visibility("default"))) const char *__asan_default_options(void)
@@ -224,6 +300,9 @@ int main(void)
         cmocka_unit_test(a_late_witness_counts_however_much_was_written),
         cmocka_unit_test(a_start_waits_only_for_who_is_down),
         cmocka_unit_test(a_replaced_process_never_counts_again),
+        cmocka_unit_test(a_reverted_follower_stops_at_the_next_beat),
+        cmocka_unit_test(a_reverted_follower_that_has_written_as_much_catches_up),
+        cmocka_unit_test(a_clock_that_has_gone_back_wakes_the_groups),
         cmocka_unit_test(power_cuts_refuse_nobody),
         cmocka_unit_test(a_note_comes_whole_or_not_at_all),
     };
