@@ -13,6 +13,7 @@
 #include "damage.h"
 
 #include "base/log.h"
+#include "base/order.h"
 #include "base/scoped.h"
 #include "base/store/holes.h"
 #include "replication/damage.h"
@@ -36,7 +37,8 @@ static bool is_sole_voter(const struct group *g)
 static void lose_state(struct group *g)
 {
     LOGW("raft",
-         "group %" PRIu64 ": this replica's own records are damaged, so it waits for a snapshot",
+         "group %" PRIu64 ": this replica's own records are damaged, so it waits for a snapshot, "
+                          "or until they can be read",
          g->id);
     g->fsm->lacks_state = true;
     g->damage.session = loop_random(g->host->loop) | SESSION_OWN_BITS;
@@ -71,7 +73,8 @@ struct status *group_fsm_excuse_hole(struct group_fsm *fsm, struct status *st)
 
 struct status *damage_excuse(struct group *g, struct status *st)
 {
-    if (is_sole_voter(g)) {
+    struct store *s = g->host->opt.state;
+    if (is_sole_voter(g) && !store_awaits_reads(s) && store_recoveries(s) == g->damage.recoveries) {
         return st;
     }
     status_free(st);
@@ -131,6 +134,52 @@ void damage_reload(struct group *g, uint64_t term)
     }
     if (g->fsm->lacks_state) {
         lose_state(g);
+    }
+}
+
+static bool has_hole_in_own_records(struct group *g)
+{
+    struct key_range ranges[INSTALL_RANGES_MAX] = {0};
+    size_t count = g->fsm->ranges(g->fsm, ranges, INSTALL_RANGES_MAX);
+    bool has = count > 0 && store_has_hole(g->host->opt.state, buf_slice(&ranges[0].start),
+                                           buf_slice(&ranges[0].end));
+    for (size_t i = 0; i < count; i++) {
+        buf_deinit(&ranges[i].start);
+        buf_deinit(&ranges[i].end);
+    }
+    return has;
+}
+
+/* This is a start of the replica, by invariant 1. So the store may have effects of the entries that are applied again.
+ * A leader gives up its term, because its state machine has forgotten which entries it has proposed in that. */
+void damage_regain_state(struct group *g)
+{
+    uint64_t recoveries = store_recoveries(g->host->opt.state);
+    if (!g->fsm->lacks_state || g->state != GROUP_RUNNING || g->install_in != NULL ||
+        g->to_apply_count != 0 || recoveries == g->damage.recoveries ||
+        has_hole_in_own_records(g)) {
+        return;
+    }
+    g->damage.recoveries = recoveries;
+    const struct raft *r = &g->raft;
+    uint64_t done = max_u64(g->damage.applied_index, r->log.snapshot.last_index),
+             last = g->applied_index;
+    if (status_consume(group_read_applied(g)) || g->stored_applied < r->log.snapshot.last_index ||
+        g->stored_applied > raft_log_last(r) || done < r->log.offset) {
+        return; /* Only a snapshot can help. */
+    }
+    LOGW("raft", "group %" PRIu64 ": this replica's own records can be read again", g->id);
+    bool is_leader = group_is_leader(g);
+    if (is_leader) {
+        group_freeze(g);
+    }
+    g->applied_index = done;
+    g->damage.exact_index = max_u64(g->damage.exact_index, g->stored_applied);
+    damage_reload(g, g->damage.exact_term);
+    group_apply_again(g, bug_on(BUG_REGAIN_SKIPS_ENTRIES) ? last + 1 : done + 1, last);
+    if (is_leader && g->state == GROUP_FROZEN) {
+        g->wants_reload = true;
+        group_drained(g);
     }
 }
 
@@ -355,14 +404,31 @@ static void sync_done(struct job *j)
     }
 }
 
+static void load_logs_again(struct group_host *h)
+{
+    h->damage.has_unread_logs = false;
+    LIST_FOREACH(it, &h->groups)
+    {
+        struct group *g = LIST_ITEM(it, struct group, link);
+        if (g->state == GROUP_FROZEN && g->wants_reload) {
+            group_drained(g);
+        }
+    }
+}
+
 void damage_tick_host(struct group_host *h)
 {
     struct store *s = h->opt.state;
+    if (h->damage.has_unread_logs) {
+        load_logs_again(h);
+    }
     if (!h->damage.has_allowed_holes && host_has(h, FEATURE_REPAIRS)) {
         h->damage.has_allowed_holes = true;
         store_allow_holes(s);
     }
-    if (store_has_unsynced_patches(s) && loop_now_ns(h->loop) >= h->damage.next_sync_ns) {
+    /* A sync would have the files rewritten that cannot be read just now. */
+    if (store_has_unsynced_patches(s) && loop_now_ns(h->loop) >= h->damage.next_sync_ns &&
+        !store_awaits_reads(s)) {
         h->damage.next_sync_ns = UINT64_MAX;
         h->damage.sync_job = (struct job){.run = sync_run, .done = sync_done};
         worker_submit(h->checkpoint_worker, &h->damage.sync_job);

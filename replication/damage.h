@@ -18,6 +18,8 @@ void damage_reload(struct group *g, uint64_t term);
 bool damage_wants_session(const struct group *g, uint64_t session);
 /* At the leader: a member asks for a snapshot. */
 void damage_state_wanted(struct group *g, uint64_t node_id, const struct wire_message *m);
+/* If it lacks its state, and the store can read that again. The replica may be frozen afterwards. */
+void damage_regain_state(struct group *g);
 void damage_tick_group(struct group *g);
 /* A damaged leader cannot send a snapshot, so an intact member that is away must find its entries in the log. */
 bool damage_keeps_logs(const struct group_host *h, uint64_t bytes_max);

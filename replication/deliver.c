@@ -495,6 +495,7 @@ void group_tick(struct group *g)
     install_send_tick(g);
     install_recv_tick(g);
     stall_tick(g);
+    damage_regain_state(g);
     if (g->state != GROUP_RUNNING) {
         return;
     }

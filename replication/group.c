@@ -38,24 +38,28 @@ uint64_t raft_log_term(const struct raft *r, uint64_t index)
 
 /* ---- applying ---- */
 
-static int fsm_apply(struct raft_fsm *fsm, const struct raft_buffer *buf, void **result)
+static void queue_entry(struct group *g, uint64_t index, const struct raft_buffer *buf)
 {
-    struct group *g = fsm->data;
     struct applied_entry *e;
-    *result = NULL;
-    if (g->raft.last_applied + 1 <= g->kept_index) {
-        return 0;
-    }
     if (g->to_apply_count == g->to_apply_capacity) {
         g->to_apply_capacity = g->to_apply_capacity ? g->to_apply_capacity * 2 : 4;
         g->to_apply = mem_realloc(g->to_apply, g->to_apply_capacity * sizeof *g->to_apply);
     }
     e = &g->to_apply[g->to_apply_count++];
-    e->index = g->raft.last_applied + 1;
+    e->index = index;
     e->term = raft_log_term(&g->raft, e->index);
     bool ok = entry_unwrap(slice_make(buf->base, buf->len), &e->data);
     ASSERT_MSG(ok, "an entry in the log is not what was checked");
     e->unpacked_len = entry_unpacked_len(buf->base);
+}
+
+static int fsm_apply(struct raft_fsm *fsm, const struct raft_buffer *buf, void **result)
+{
+    struct group *g = fsm->data;
+    *result = NULL;
+    if (g->raft.last_applied + 1 > g->kept_index) {
+        queue_entry(g, g->raft.last_applied + 1, buf);
+    }
     return 0;
 }
 
@@ -184,6 +188,25 @@ void group_apply_pending(struct group *g)
     if (g->raft.last_applied > g->kept_index) {
         g->applied_index = g->raft.last_applied;
     }
+}
+
+/* The checksum has those entries already. */
+void group_apply_again(struct group *g, uint64_t first, uint64_t last)
+{
+    uint64_t checksum = g->checksum, round_index = g->round_index,
+             round_checksum = g->round_checksum;
+    ASSERT(g->to_apply_count == 0);
+    for (uint64_t index = first; index <= last; index++) {
+        const struct raft_entry *e = raft_log_entry(&g->raft, index);
+        if (e->type == RAFT_COMMAND) {
+            queue_entry(g, index, &e->buf);
+        }
+    }
+    group_apply_pending(g);
+    g->applied_index = last;
+    g->checksum = checksum;
+    g->round_index = round_index;
+    g->round_checksum = round_checksum;
 }
 
 /* ---- after every call of the library ---- */
@@ -552,6 +575,15 @@ static void bump_term(struct group *g, void (*done)(struct log_op *op), void *ct
 static void reload_loaded(struct log_op *op)
 {
     struct group *g = CONTAINER_OF(op, struct group, load_op);
+    if (status_is(op->st,
+                  STATUS_IO)) { /* A failed read may pass. damage_tick_host() tries again. */
+        status_free(op->st);
+        log_image_deinit(&g->image);
+        g->state = GROUP_FROZEN;
+        g->wants_reload = g->host->damage.has_unread_logs = true;
+        cond_broadcast(&g->changed);
+        return;
+    }
     if (op->st != NULL) {
         LOGE("raft", "%s", op->st->message);
         status_free(op->st);
@@ -739,7 +771,7 @@ struct status *group_bootstrap(struct fiber *f, struct group_host *h, uint64_t g
     return w.op.st;
 }
 
-static struct status *read_applied(struct group *g)
+struct status *group_read_applied(struct group *g)
 {
     uint8_t key[24];
     size_t key_len;
@@ -798,7 +830,7 @@ static struct status *open_image(struct fiber *f, struct group *g)
         }
     }
     TRY(install_clean(f, g));
-    TRY(group_fsm_excuse_hole(g->fsm, read_applied(g)));
+    TRY(group_fsm_excuse_hole(g->fsm, group_read_applied(g)));
     if (g->fsm->lacks_state) {
         return NULL;
     }

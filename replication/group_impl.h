@@ -226,6 +226,7 @@ struct group {
         uint64_t session;       /* of the snapshot that it asks for; 0 unless it lacks its state */
         uint64_t applied_index; /* when it lost that */
         uint64_t exact_index, exact_term;
+        uint64_t recoveries; /* of the store, when it last tried to get its state back from there */
         uint64_t led_term, leads_until_ns; /* while it lacks its state */
         /* Since when a follower has waited for a snapshot that a hole holds back, or 0. */
         uint64_t withholding_ns;
@@ -363,7 +364,7 @@ struct group_host {
         uint64_t installs_from_ns;  /* after a snapshot that did not fit */
     } space;
     struct { /* damage.c */
-        bool has_allowed_holes;
+        bool has_allowed_holes, has_unread_logs;
         bool (*is_busy)(void *ctx);
         void *ctx;
         struct job sync_job;
@@ -483,6 +484,10 @@ void group_drained(struct group *g);
 /* Rule 20, without the rest of group_after(). */
 bool group_fire_sends(struct group *g);
 void group_apply_pending(struct group *g);
+/* Applies committed entries that were passed over while the replica lacked its state. */
+void group_apply_again(struct group *g, uint64_t first, uint64_t last);
+/* Sets stored_applied. */
+struct status *group_read_applied(struct group *g) STATUS_MUST_CHECK;
 void group_start_library(struct group *g);
 void group_stop_library(struct group *g);
 void group_fail_damaged(struct group *g, const char *why);

@@ -53,7 +53,6 @@
 
 #define EXIT_REMOVED 3
 #define SETTINGS_MAX 256
-#define NOTE_REJOINED "rejoined"
 
 #ifdef SHERD_TSAN
 #include <pthread.h>
@@ -154,6 +153,7 @@ struct main {
     bool is_signalled;
     bool is_done;
     bool follows_rejoin; /* If this start fails too, another rejoin will not help. */
+    bool follows_reread; /* A rejoin was put off, because the log store seemed intact. */
     char *restart_note;  /* The process restarts with it after the stop; or NULL. */
     struct fiber *fiber;
     struct timer reload_timer; /* for the next try of a SIGHUP */
@@ -171,21 +171,30 @@ static void print_error(const struct status *st)
     }
 }
 
+static bool has_note(const char *note)
+{
+    return restart_note() != NULL && strcmp(restart_note(), note) == 0;
+}
+
 static void main_fiber(struct fiber *f, void *arg)
 {
     struct main *m = arg;
     struct status *st = node_start(f, &m->node);
-    if (m->node.has_rejoined) {
-        m->restart_note = mem_strdup(NOTE_REJOINED);
+    char *unread = NULL; /* why the start waits for the disk */
+    if (st == NULL && m->node.restart_note != NULL) {
+        m->restart_note = mem_strdup(m->node.restart_note);
+    } else if (st != NULL && rejoin_awaits_disk(st)) {
+        unread = mem_strdup(st->message);
+        m->restart_note = mem_strdup(m->follows_rejoin ? NOTE_REJOINED : NOTE_READ_FAILED);
     } else if (st != NULL && m->node.incarnation == 0 && !m->follows_rejoin &&
                rejoin_may_help(&m->node, st)) {
-        m->restart_note = mem_strdup(st->message);
+        m->restart_note = mem_printf("%s%s", m->follows_reread ? NOTE_CONFIRMED : "", st->message);
     } else if (st != NULL && !m->is_signalled) {
         print_error(st);
         LOGE("server", "cannot start: %s", st->message);
         m->exit_code = strcmp(st->sqlstate, META_SQLSTATE_GONE) == 0 ? EXIT_REMOVED : 1;
     }
-    bool is_up = st == NULL && !m->node.has_rejoined;
+    bool is_up = st == NULL && m->node.restart_note == NULL;
     status_free(st);
     if (is_up) {
         if (m->temporary != NULL) {
@@ -205,6 +214,10 @@ static void main_fiber(struct fiber *f, void *arg)
     LOGI("server", "stopping");
     fiber_cancel_clear(f);
     node_stop(f, &m->node);
+    if (unread != NULL && !m->is_signalled) {
+        rejoin_await_disk(f, unread);
+    }
+    mem_free(unread);
     m->is_done = true;
     timer_stop(&m->reload_timer);
     loop_uv_stop(m->node.loop);
@@ -576,8 +589,10 @@ int main(int argc, char **argv)
     m.node.loop = loop_uv_create();
     loop_uv_watch(m.node.loop);
     m.config_path = config_path;
-    m.follows_rejoin = restart_note() != NULL && strcmp(restart_note(), NOTE_REJOINED) == 0;
-    m.node.loss = m.follows_rejoin ? NULL : restart_note();
+    m.follows_rejoin = has_note(NOTE_REJOINED);
+    m.follows_reread = has_note(NOTE_READABLE);
+    m.node.loss =
+        m.follows_rejoin || m.follows_reread || has_note(NOTE_READ_FAILED) ? NULL : restart_note();
     static const int signals[] = {SIGTERM, SIGINT, SIGHUP};
     for (size_t i = 0; i < 3 && m.salvage_dir == NULL; i++) { /* A salvage just ends at a signal. */
         st = loop_uv_on_signal(m.node.loop, signals[i],

@@ -616,9 +616,7 @@ static struct status *rejoin(struct fiber *f, struct node *n)
 {
     TRY(encryption_open(n->config->data_dir, n->config->key_file));
     TRY(start_listening(n));
-    TRY(rejoin_run(f, n));
-    n->has_rejoined = true;
-    return NULL;
+    return rejoin_run(f, n, &n->restart_note);
 }
 
 struct status *node_start(struct fiber *f, struct node *n)

@@ -30,7 +30,8 @@ struct node {
     bool is_offline;             /* It only works on its files, as for --rescue-metadata. */
     bool is_told_to_rejoin;      /* by --rejoin */
     const char *loss;            /* why the former process has found that it must rejoin; or NULL */
-    bool has_rejoined;           /* node_start() has done only that, and a restart has to follow. */
+    const char *
+        restart_note; /* node_start() has only run rejoin_run(), and a restart has to follow; or NULL. */
     struct identity identity;
     struct store_owner owner; /* from the identity, once it is complete; for any thread */
     struct store *log, *state;

@@ -119,7 +119,7 @@ void node_stores_allow_repairs(const struct node *n, struct arena *a, const char
     o->has_peers = o->makes_holes && n->repairs.has_peers;
 }
 
-static void note_identity(struct node *n, const struct identity *id)
+void node_stores_note_identity(struct node *n, const struct identity *id)
 {
     n->repairs.has_peers = id->peer_count > 0;
     n->repairs.are_allowed = id->version >= version_of(FEATURE_REPAIRS);
@@ -180,7 +180,7 @@ static bool may_replace(const struct node *n)
 struct status *node_stores_inspect(struct node *n)
 {
     bool is_member = n->identity.is_member;
-    note_identity(n, &n->identity);
+    node_stores_note_identity(n, &n->identity);
     SCOPED_ARENA(a);
     TRY(store_labels_check_pairs(n->config->data_dir));
     struct store_options log = {.synced = true, .must_exist = is_member};
@@ -262,7 +262,7 @@ struct status *node_scrub_small_files(struct node *n)
 
 struct status *node_stores_begin_mirrors(struct node *n, const struct identity *saved)
 {
-    note_identity(n, saved);
+    node_stores_note_identity(n, saved);
     if (!has_mirrors(n)) {
         return NULL;
     }

@@ -37,6 +37,8 @@ struct status *node_stores_open_state(struct node *n, unsigned index, const stru
                                       struct store **out) STATUS_MUST_CHECK;
 /* When the identity has its cluster and node: labels the stores, and notes their mounts. */
 struct status *node_stores_claim(struct node *n) STATUS_MUST_CHECK;
+/* Sets n->repairs. */
+void node_stores_note_identity(struct node *n, const struct identity *id);
 /* Completes the options of the store in that folder with the repairs that the cluster version allows. */
 void node_stores_allow_repairs(const struct node *n, struct arena *a, const char *name,
                                struct store_options *o);

@@ -3,11 +3,14 @@
 
 #include "base/crash/restart.h"
 #include "base/disk/damage.h"
+#include "base/disk/failed_read.h"
 #include "base/log.h"
 #include "base/scoped.h"
+#include "base/store/inspect.h"
 #include "base/tls.h"
 #include "formation.h"
 #include "metadata/rejoin.h"
+#include "node_stores.h"
 #include "set_aside.h"
 #include "sherd/v1/node.pb-c.h"
 #include "start_decision.h"
@@ -20,6 +23,8 @@ enum {
     PROBE_MS = 1000,
     ASK_MS = 5000,
     PAUSE_MS = 300,
+    DISK_WAIT_MS = 60000,
+    REREAD_SHARE = 10, /* The pause is so many times as long as reading the log store. */
     TELL_FIRST_MS = 10000,
     TELL_AGAIN_MS = 60000
 };
@@ -260,14 +265,86 @@ static void tell(const char *text)
     (void)fprintf(stderr, "sherdd: %s\n", text);
 }
 
-static struct status *ask_until_fenced(struct fiber *f, struct node *n)
+bool rejoin_awaits_disk(const struct status *st)
 {
+    return (st->code == STATUS_CORRUPT || st->code == STATUS_IO) && disk_has_failed_reads();
+}
+
+/* The last failed read may not be the one that matters, so the wait has a limit. */
+void rejoin_await_disk(struct fiber *f, const char *cause)
+{
+    SCOPED_ARENA(a);
+    tell(arena_printf(
+        a,
+        "%s. This node starts when its disk answers reads again. If the disk is broken for "
+        "good, give the node an empty data directory and --rejoin, or see sherdd --salvage",
+        cause));
+    for (int ms = 0; ms < DISK_WAIT_MS; ms += PAUSE_MS) {
+        if (status_consume(fiber_sleep(f, ms_to_ns(PAUSE_MS))) ||
+            (ms >= PROBE_MS && !disk_still_fails())) {
+            return;
+        }
+    }
+}
+
+struct reread {
+    struct node *node;
+    bool has_failed; /* at some time in this process */
+    uint64_t due_ns;
+    enum status_code verdict;
+};
+
+static void inspect_log(void *arg)
+{
+    struct reread *x = arg;
+    SCOPED_ARENA(a);
+    struct store_options o = {.synced = true, .must_exist = true};
+    node_stores_allow_repairs(x->node, a, "raft", &o);
+    disk_bypass_cache(true);
+    struct status *st =
+        store_inspect(arena_printf(a, "%s/raft", x->node->config->data_dir), &o, NULL);
+    disk_bypass_cache(false);
+    x->verdict = st != NULL ? st->code : STATUS_OK;
+    x->has_failed |= st != NULL;
+    status_free(st);
+}
+
+/* Returns whether an ordinary start is worth another try. Some damage shows only to such a start. */
+static bool is_log_back(struct fiber *f, struct reread *x)
+{
+    struct node *n = x->node;
+    uint64_t begun_ns = loop_clock_ns(n->loop);
+    if (n->loss == NULL || strstr(n->loss, "damaged data") == NULL || begun_ns < x->due_ns) {
+        return false;
+    }
+    struct worker *worker = worker_create(n->loop, "reread");
+    fiber_run_on(f, worker, inspect_log, x);
+    worker_destroy(worker);
+    x->due_ns = begun_ns + REREAD_SHARE * (loop_clock_ns(n->loop) - begun_ns);
+    return x->verdict == STATUS_OK && (x->has_failed || strstr(n->loss, NOTE_CONFIRMED) == NULL);
+}
+
+static struct status *ask_until_fenced(struct fiber *f, struct node *n, const char **out_note)
+{
+    struct reread reread = {.node = n};
     uint64_t tell_ns = loop_clock_ns(n->loop) + ms_to_ns(TELL_FIRST_MS);
     for (;;) {
         SCOPED_ARENA(a);
         struct asking x = {.node = n, .arena = a, .request = make_request(n)};
-        TRY(ask_peers(f, &x));
+        if (is_log_back(f, &reread)) {
+            tell("the Raft log can be read again, so this node starts without a rejoin");
+            *out_note = NOTE_READABLE;
+            return NULL;
+        }
+        if (reread.verdict == STATUS_IO) { /* A failed read confirms nothing. */
+            x.problem = "its own disk, which fails reads";
+        } else {
+            TRY(ask_peers(f, &x));
+        }
         if (x.reply != NULL && x.reply->waits_for[0] == '\0') {
+            LOGW("server",
+                 "all groups have removed this node's replicas, so it starts with empty stores");
+            *out_note = NOTE_REJOINED;
             return begin_anew(n, x.request.node_id, x.reply);
         }
         if (loop_clock_ns(n->loop) >= tell_ns) {
@@ -282,7 +359,7 @@ static struct status *ask_until_fenced(struct fiber *f, struct node *n)
     }
 }
 
-struct status *rejoin_run(struct fiber *f, struct node *n)
+struct status *rejoin_run(struct fiber *f, struct node *n, const char **out_note)
 {
     SCOPED_ARENA(a);
     if (!n->identity.is_member && n->config->node_id == 0) {
@@ -295,10 +372,6 @@ struct status *rejoin_run(struct fiber *f, struct node *n)
     const char *cause = n->loss != NULL ? n->loss : "the data directory is new";
     tell(arena_printf(a, "%s. This node rejoins its cluster, and gets all its replicas anew",
                       cause));
-    struct status *st = ask_until_fenced(f, n);
-    if (st != NULL) {
-        return status_wrap(st, "%s; could not rejoin", cause);
-    }
-    LOGW("server", "all groups have removed this node's replicas, so it starts with empty stores");
-    return NULL;
+    node_stores_note_identity(n, &n->identity);
+    return status_wrap(ask_until_fenced(f, n, out_note), "%s; could not rejoin", cause);
 }

@@ -8,6 +8,10 @@
  *
  * Nothing on the disk says that it waits. A start after a crash meets the same cause, or the missing log
  * store, and asks again. A start with intact files needs no rejoin.
+ *
+ * A failed read (base/disk/failed_read.h) is no cause. The start then waits for the disk, and is repeated. If the
+ * cause is damage, the log store is read again past the page cache before each request, and if it is intact, the
+ * node starts as usual.
  */
 #ifndef SERVER_REJOIN_H
 #define SERVER_REJOIN_H
@@ -20,8 +24,18 @@ bool rejoin_may_help(const struct node *n, const struct status *st);
 void rejoin_watch_log(const struct node *n);
 /* Whether this process is to rejoin instead of starting. The identity must be loaded. */
 bool rejoin_is_due(const struct node *n);
-/* Needs the keys and the gRPC port, and no open store. On success the caller restarts the process. */
-struct status *rejoin_run(struct fiber *f, struct node *n) STATUS_MUST_CHECK;
+/* Needs the keys and the gRPC port, and no open store. On success the caller restarts the process with the note. */
+struct status *rejoin_run(struct fiber *f, struct node *n, const char **out_note) STATUS_MUST_CHECK;
+#define NOTE_REJOINED "rejoined"
+#define NOTE_READABLE "its files can be read again"
+#define NOTE_READ_FAILED "reads have failed"
+/* For the cause of a start that has failed although rejoin_run() had found the log store intact. */
+#define NOTE_CONFIRMED "at a second start too, "
+
+/* Whether a failed read may be the cause of this failure of a start. */
+bool rejoin_awaits_disk(const struct status *st);
+/* Returns when the disk answers that read, after a minute, or when the fiber is cancelled. */
+void rejoin_await_disk(struct fiber *f, const char *cause);
 
 /* The handler of the peer. Its context is the node. */
 #define REJOIN_METHOD "/sherd.v1.Node/Rejoin"

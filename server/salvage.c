@@ -6,6 +6,7 @@
 #include "base/disk/encryption.h"
 #include "base/log.h"
 #include "base/scoped.h"
+#include "base/store/holes.h"
 #include "base/store/mirror.h"
 #include "base/store/range.h"
 #include "base/store/scrub.h"
@@ -119,6 +120,15 @@ static struct status *open_state(struct salvage *x, unsigned index)
     }
     struct status *st = store_leveldb_open(path_of(x, name), &o, &x->states[index]);
     if (st == NULL) {
+        uint64_t recoveries = store_recoveries(x->states[index]);
+        TRY(store_fill_holes_at_risk(x->states[index]));
+        if (store_recoveries(x->states[index]) != recoveries) {
+            buf_printf(&x->report,
+                       "  WRONG if rows were deleted after they became unreadable: rows from "
+                       "\"%s/damaged\" "
+                       "are back, and those may be among them\n",
+                       name);
+        }
         return read_tables(x->states[index]);
     }
     if (index == 0) {

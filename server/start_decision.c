@@ -1,6 +1,7 @@
 /* See start_decision.h. */
 #include "start_decision.h"
 
+#include "base/disk/failed_read.h"
 #include "metadata/server.h"
 #include "replication/rejoin.h"
 #include "replication/state_age.h"
@@ -43,8 +44,9 @@ static struct status *open_unused(const struct state_store_start *s, struct stor
 
 struct status *start_open_state(const struct state_store_start *s, struct store **out)
 {
+    uint64_t failed_reads = disk_failed_reads();
     struct status *why = s->must_exist ? open_if_current(s, out) : open_unused(s, out);
-    if (!status_is(why, STATUS_CORRUPT) || !s->has_peers) {
+    if (!status_is(why, STATUS_CORRUPT) || !s->has_peers || disk_failed_reads() != failed_reads) {
         return why;
     }
     struct status *st = s->replace(s->ctx, why);

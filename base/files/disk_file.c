@@ -15,6 +15,7 @@
 #include "base/disk/file.h"
 
 #include "base/buf.h"
+#include "base/disk/failed_read.h"
 #include "base/disk/space.h"
 #include "base/files/shortage.h"
 #include "base/list.h"
@@ -61,8 +62,7 @@ static struct {
 
 bool disk_file_is_damage(int error)
 {
-    return error == ENOENT || error == EBADMSG || error == EIO || error == EUCLEAN ||
-           error == ENODATA;
+    return error == ENOENT || error == EBADMSG || disk_is_failed_read(error);
 }
 
 static int read_stored(const struct disk_file *f, uint64_t offset, size_t len, uint8_t *out)
@@ -72,6 +72,9 @@ static int read_stored(const struct disk_file *f, uint64_t offset, size_t len, u
         error = f->is_direct ? disk_read_direct(f->fd, offset, len, out)
                              : disk_read(f->fd, offset, len, out);
     } while (error != 0 && shortage_await(error, "read a file"));
+    if (error != 0) {
+        disk_note_read(f->fd, offset, len, error);
+    }
     return error;
 }
 
@@ -141,9 +144,10 @@ static int open_reader(const char *path, bool is_direct, struct disk_file **out)
     int error = adopt(fd < 0 && errno == EPERM ? shortage_open(path, O_RDONLY | O_CLOEXEC, 0) : fd,
                       false, &f);
     if (f == NULL) {
+        disk_note_open(path, error);
         return error;
     }
-    f->is_direct = is_direct;
+    f->is_direct = is_direct || disk_bypasses_cache();
     error = read_header(f, path);
     if (error != 0) {
         (void)disk_file_close(f);

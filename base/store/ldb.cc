@@ -255,7 +255,7 @@ struct Env : leveldb::EnvWrapper {
             s = Status::OK(); /* A lost file is not read. */
         }
         *out = s.ok() ? table.release() : nullptr;
-        return s;
+        return leveldb::ldb_excuse_read(s);
     }
     Status NewWritableFile(const std::string &path, leveldb::WritableFile **out) override
     {
@@ -573,6 +573,10 @@ char *ldb_apply(ldb *db, const ldb_changes *c, bool sync)
     leveldb::WriteOptions o;
     leveldb::WriteBatch batch;
     o.sync = sync;
+    std::unique_lock<std::recursive_mutex> writing;
+    if (c != nullptr) {
+        writing = db->files->lock_writes();
+    }
     if (c != nullptr && db->files->has_ranges()) {
         db->files->note_write(c);
     }
@@ -604,6 +608,22 @@ char *ldb_patch_range(ldb *db, slice start, slice end, const ldb_changes *change
 char *ldb_record_holes(ldb *db)
 {
     return text_of(db->files->record_holes());
+}
+
+void ldb_await_idle(ldb *db)
+{
+    leveldb::Damage::Urgency urgency(db->damage.get());
+    ldb_env_await_idle(db->env.env);
+}
+
+bool ldb_awaits_reads(ldb *db)
+{
+    return db->damage->awaits_reads();
+}
+
+char *ldb_fill_holes_at_risk(ldb *db)
+{
+    return text_of(db->files->fill_holes(true));
 }
 
 char *ldb_scrub(ldb *db, store_scrub *pass, size_t bytes)

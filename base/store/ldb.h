@@ -69,6 +69,9 @@ char *ldb_ingest(struct ldb *db, const char *store, uint64_t id, uint32_t count)
 char *ldb_patch_range(struct ldb *db, struct slice start, struct slice end,
                       const struct ldb_changes *changes, struct slice holes);
 char *ldb_record_holes(struct ldb *db);
+void ldb_await_idle(struct ldb *db);
+bool ldb_awaits_reads(struct ldb *db);
+char *ldb_fill_holes_at_risk(struct ldb *db);
 char *ldb_scrub(struct ldb *db, struct store_scrub *pass, size_t bytes);
 
 /* An empty bound is none. goes_on, which may be NULL, is asked before each step. */

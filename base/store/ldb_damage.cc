@@ -15,11 +15,15 @@
 #include <utility>
 
 extern "C" {
+#include "base/buggify.h"
 #include "base/disk/damage.h"
+#include "base/disk/failed_read.h"
 #include "base/log.h"
+#include "base/loop/system_clock.h"
 #include "base/store/scrub.h"
 #include "files/fs.h"
 #include "ldb_block.h"
+#include "ldb_env.h"
 #include "store_hole_list.h"
 }
 
@@ -28,27 +32,31 @@ namespace leveldb
 
 using Guard = std::lock_guard<std::mutex>;
 static constexpr char KEPT_FOLDER[] = "/damaged";
-
-static bool is_caused_by(const Status &error, int number)
-{
-    std::string text = error.ToString();
-    std::string cause = strerror(number);
-    return text.size() >= cause.size() &&
-           text.compare(text.size() - cause.size(), cause.size(), cause) == 0;
-}
-
-bool ldb_is_damage(const Status &error)
-{
-    return error.IsCorruption() ||
-           (error.IsIOError() && (is_caused_by(error, EIO) || is_caused_by(error, ENOENT) ||
-                                  is_caused_by(error, EUCLEAN) || is_caused_by(error, ENODATA)));
-}
+/* Compactions wait so long after a failed read, unless level 0 has so many files. */
+static constexpr uint64_t PATIENCE_MS = 5 * 60000;
+static constexpr int PATIENCE_FILES = 24;
 
 /* A status has its kind and perhaps a path before that. */
 static std::string cause_of(const Status &error)
 {
     std::string text = error.ToString();
     return text.substr(text.rfind(": ") + 2);
+}
+
+bool ldb_is_failed_read(const Status &error)
+{
+    return error.IsIOError() && disk_is_failed_read_text(cause_of(error).c_str());
+}
+
+bool ldb_is_damage(const Status &error)
+{
+    return error.IsCorruption() || ldb_is_failed_read(error) ||
+           (error.IsIOError() && cause_of(error) == strerror(ENOENT));
+}
+
+Status ldb_excuse_read(const Status &s)
+{
+    return ldb_is_failed_read(s) && ldb_env_give_up() ? Status::NotSupported(s.ToString()) : s;
 }
 
 /* Of a record of store_hole_list.h. */
@@ -111,23 +119,103 @@ void Damage::note_edit(const VersionEdit &edit)
     }
     if (edit.has_holes_) {
         recorded_ = edit.holes_;
+        recorded_sources_ = edit.sources_;
     }
 }
 
-Status Damage::load_holes(Slice record)
+Status Damage::load_holes(Slice record, bool are_patched)
 {
-    if (!hole_list_decode(holes_, ours(record))) {
+    if (!(are_patched ? hole_list_decode_patched : hole_list_decode)(holes_, ours(record))) {
         return Status::Corruption(dir_, "the record of its holes cannot be read");
     }
     Guard lock(mutex_);
     for (uint64_t file : files_with_holes(record)) {
         auto known = files_.find(file);
-        report(file, known != files_.end() && known->second.is_live
-                         ? "some of its keys were lost before this start"
-                         : "it has been compacted without some of its keys, so a copy of it cannot "
-                           "be put back");
+        report(file,
+               known != files_.end() && known->second.is_live
+                   ? "some of its keys were lost before this start"
+               : sources_.count(file) != 0
+                   ? "it has been moved to the folder \"damaged\", where it is read again and again"
+                   : "it has been compacted without some of its keys, which only another replica "
+                     "or sherdd --salvage can bring back");
     }
     return {};
+}
+
+/* With lost records, the holes that the start has opened could never close without peers. So it waits for them. */
+Status Damage::records_read(Slice holes)
+{
+    {
+        Guard lock(mutex_);
+        knows_records_ = !has_lost_records_;
+        for (const auto &[number, file] : files_) {
+            if (file.has_lost_records && file.unread_since_ms != 0) {
+                return ldb_status_of(TableFileName(dir_, number), EIO);
+            }
+        }
+    }
+    return load_holes(holes, true);
+}
+
+/* A sequence of: file varint | count varint | so many of: start bytes | end bytes | sequence number varint */
+std::string Damage::encode_sources() const
+{
+    std::string record;
+    for (const auto &[file, deleted] : sources_) {
+        if (!hole_list_has_file(holes_, file)) {
+            continue;
+        }
+        PutVarint64(&record, file);
+        PutVarint64(&record, deleted.size());
+        for (const auto &range : deleted) {
+            PutLengthPrefixedSlice(&record, range->start);
+            PutLengthPrefixedSlice(&record, range->end);
+            PutVarint64(&record, range->sequence);
+        }
+    }
+    return record;
+}
+
+bool Damage::load_sources(Slice record)
+{
+    for (uint64_t file = 0, count = 0; !record.empty();) {
+        if (!GetVarint64(&record, &file) || !GetVarint64(&record, &count)) {
+            return false;
+        }
+        for (RangeList &deleted = sources_[file]; count > 0; count--) {
+            auto range = deleted.emplace_back(std::make_shared<DeletedRange>());
+            Slice start;
+            Slice end;
+            if (!GetLengthPrefixedSlice(&record, &start) ||
+                !GetLengthPrefixedSlice(&record, &end) || !GetVarint64(&record, &range->sequence)) {
+                return false;
+            }
+            range->start = start.ToString();
+            range->end = end.ToString();
+        }
+    }
+    return true;
+}
+
+/* Closed holes count too, since a crash brings them back. */
+void Damage::note_deleted(const RangeList &ranges)
+{
+    Guard lock(mutex_);
+    std::string holes = encode_holes();
+    uint64_t file = 0;
+    Slice start;
+    Slice end;
+    for (Slice rest = holes; GetVarint64(&rest, &file) && GetLengthPrefixedSlice(&rest, &start) &&
+                             GetLengthPrefixedSlice(&rest, &end);) {
+        auto source = sources_.find(file);
+        for (const auto &range : ranges) {
+            if (source != sources_.end() && range->meets(start, end) &&
+                std::find(source->second.begin(), source->second.end(), range) ==
+                    source->second.end()) {
+                source->second.push_back(range);
+            }
+        }
+    }
 }
 
 /* No other thread uses the database yet. */
@@ -137,7 +225,9 @@ Status Damage::recover(TableCache *tables)
     for (auto it = files_.begin(); it != files_.end();) {
         it = it->second.is_live ? std::next(it) : files_.erase(it);
     }
-    Status s = load_holes(recorded_);
+    Status s = load_sources(recorded_sources_)
+                   ? load_holes(recorded_, false)
+                   : Status::Corruption(dir_, "the record of its damaged files cannot be read");
     for (uint64_t number : files_with_holes(recorded_)) {
         auto it = files_.find(number);
         store_scrub pass = {};
@@ -185,7 +275,7 @@ bool Damage::has_reports()
 bool Damage::has_unrecorded_holes()
 {
     Guard lock(mutex_);
-    return encode_holes() != recorded_;
+    return encode_holes() != recorded_ || encode_sources() != recorded_sources_;
 }
 
 /* If the record is not written, the database accepts no further one. */
@@ -193,14 +283,24 @@ void Damage::append_holes(std::string *record, bool is_new_manifest)
 {
     Guard lock(mutex_);
     std::string holes = encode_holes();
-    if (is_new_manifest ? !holes.empty() : holes != recorded_) {
-        PutVarint32(record, LDB_HOLES_FIELD);
-        PutLengthPrefixedSlice(record, holes);
+    std::string sources = encode_sources();
+    if (is_new_manifest ? !holes.empty() : holes != recorded_ || sources != recorded_sources_) {
+        for (const std::string *value :
+             {&sources, &holes}) { /* Release 1.0.0-rc.1 takes the last. */
+            PutVarint32(record, LDB_HOLES_FIELD);
+            PutLengthPrefixedSlice(record, *value);
+        }
     }
+    recorded_sources_ = std::move(sources);
     recorded_ = std::move(holes);
 }
 
 /* ---- losses ---- */
+
+bool Damage::makes_holes() const
+{
+    return hole_list_is_allowed(holes_);
+}
 
 bool Damage::may_absorb(const Status &error) const
 {
@@ -216,8 +316,7 @@ bool Damage::find_lost(uint64_t file, uint32_t block)
 }
 
 /* The entries of one key can span blocks, so the range includes the keys at both borders. */
-static std::pair<std::string, std::string> range_of(const FileMetaData &file,
-                                                    const ldb_block *index, uint32_t block)
+Damage::Span Damage::range_of(const FileMetaData &file, const ldb_block *index, uint32_t block)
 {
     auto border = [index](uint32_t n) { return theirs(ldb_untagged(ldb_block_key(index, n))); };
     Slice first = index != nullptr && block > 0 ? border(block - 1) : file.smallest.user_key();
@@ -233,6 +332,17 @@ static std::pair<std::string, std::string> range_of(const FileMetaData &file,
     return {first.ToString(), last.ToString() + '\0'};
 }
 
+/* Keeps invariant 4. Returns whether the span has records. */
+bool Damage::widen_for_records(Span *span)
+{
+    if (ldb_records_end().compare(span->start) <= 0 ||
+        ldb_records_start().compare(span->end) >= 0) {
+        return false;
+    }
+    *span = {"", theirs(hole_key_above_all()).ToString()};
+    return true;
+}
+
 /* A file that is not listed is new, or a staged one. One that is no longer live has been read in
  * full, or was not needed, so only the readers that still have it miss something. */
 bool Damage::lose(uint64_t file, const ldb_block *index, uint32_t block, const Status &error)
@@ -246,13 +356,20 @@ bool Damage::lose(uint64_t file, const ldb_block *index, uint32_t block, const S
     if (f.lost.count(block) != 0 || f.lost.count(WHOLE_FILE) != 0) {
         return true;
     }
-    auto [start, end] = range_of(f.listed, index, block);
-    if (f.is_live && ldb_records_end().compare(start) > 0 && ldb_records_start().compare(end) < 0) {
-        has_lost_records_ = true; /* invariant 4 */
-        start.clear();
-        end = theirs(hole_key_above_all()).ToString();
-    }
+    Span span = range_of(f.listed, index, block);
+    const auto &[start, end] = span;
     if (f.is_live) {
+        f.has_lost_records |= widen_for_records(&span);
+        if (f.has_lost_records) { /* A record that was written again would delete later keys. */
+            has_lost_records_ = true;
+            sources_.erase(file);
+        } else {
+            sources_[file];
+        }
+        if (f.unread_since_ms == 0 && ldb_is_failed_read(error)) {
+            f.unread_since_ms = monotonic_ms();
+        }
+        f.last_loss = ++losses_;
         hole_list_add(holes_, file, ours(start), ours(end));
     } else {
         hole_list_add_past(holes_, ours(start), ours(end));
@@ -276,6 +393,66 @@ bool Damage::has_lost(uint64_t file, Slice first, Slice last)
         return it != files_.end() && it->second.is_live && !it->second.lost.empty() &&
                first.compare(it->second.lost_end) < 0 && last.compare(it->second.lost_start) >= 0;
     });
+}
+
+bool Damage::has_hole(Slice first, Slice last)
+{
+    return has_lost(0, first, last) ||
+           hole_list_hides(holes_, HOLE_OPEN - 1, ours(first), ours(last.ToString() + '\0'));
+}
+
+/* ---- compactions ---- */
+
+/* A file with lost records cannot become a source. All keys are in a hole then, so waiting costs nothing. */
+bool Damage::awaits_reads()
+{
+    if (!has_losses_.load(std::memory_order_acquire)) {
+        return false;
+    }
+    Guard lock(mutex_);
+    return std::any_of(reported_.begin(), reported_.end(), [&](uint64_t number) {
+        auto it = files_.find(number);
+        return it != files_.end() && it->second.is_live && it->second.unread_since_ms != 0 &&
+               (it->second.has_lost_records ||
+                monotonic_ms() - it->second.unread_since_ms < PATIENCE_MS) &&
+               hole_list_has_open(holes_, number);
+    });
+}
+
+/* With lost records, only the snapshot of a peer is a reason to go on. */
+bool Damage::holds_back(int level0_files)
+{
+    if (!awaits_reads()) {
+        return false;
+    }
+    Guard lock(mutex_);
+    bool lacks_records = std::any_of(files_.begin(), files_.end(), [](const auto &file) {
+        return file.second.is_live && file.second.has_lost_records;
+    });
+    return lacks_records ? waiters_ == 0 || !has_peers_
+                         : waiters_ == 0 && level0_files < PATIENCE_FILES;
+}
+
+Status Damage::begin_compaction(int level0_files)
+{
+    losses_before_compaction_ = losses_;
+    return holds_back(level0_files)
+               ? Status::NotSupported("it waits for a block that cannot be read")
+               : Status();
+}
+
+Status Damage::check_inputs() const
+{
+    return losses_ == losses_before_compaction_
+               ? Status()
+               : Status::NotSupported("a block was lost during the compaction");
+}
+
+bool Damage::keeps_deletion(Slice key) const
+{
+    return hole_list_concerns(holes_, HOLE_OPEN - 1) &&
+           hole_list_hides_key(holes_, HOLE_OPEN - 1, ours(key)) &&
+           !bug_on(BUG_HOLE_LOSES_DELETIONS);
 }
 
 /* ---- flaws ---- */
@@ -362,6 +539,7 @@ void Damage::settle()
             LOGW("store", "could not remove \"%s\": %s", path.c_str(), strerror(errno));
         }
         damage_repaired(TableFileName(dir_, *it).c_str());
+        sources_.erase(*it);
         it = reported_.erase(it);
     }
 }
@@ -381,6 +559,16 @@ Status ldb_recover_holes(Damage *damage, TableCache *tables)
 void ldb_append_holes(Damage *damage, std::string *record, bool is_new_manifest)
 {
     damage->append_holes(record, is_new_manifest);
+}
+
+bool ldb_keeps_deletion(Damage *damage, const Slice &key)
+{
+    return damage->keeps_deletion(key);
+}
+
+Status ldb_check_inputs(Damage *damage)
+{
+    return damage->check_inputs();
 }
 
 } // namespace leveldb

@@ -9,6 +9,7 @@
 
 #include "base/check.h"
 #include "base/disk/damage.h"
+#include "base/disk/failed_read.h"
 #include "base/disk/file.h"
 #include "base/disk_sync.h"
 #include "base/files/shortage.h"
@@ -320,6 +321,12 @@ bool ldb_env_may_flush_runs(void)
     bool has_bulk = e->full_bulk_bytes >= ldb_shape_run_bytes(e->shape);
     pthread_mutex_unlock(&e->mutex);
     return has_bulk && !e->options.is_synced; /* A log's entries are soon deleted. */
+}
+
+bool ldb_env_give_up(void)
+{
+    background.has_given_up = background.env != NULL;
+    return background.has_given_up;
 }
 
 void ldb_env_await_space(void)
@@ -984,7 +991,12 @@ int ldb_file_close(struct ldb_file *f)
     error = error != 0 ? error : closing_error;
     if (error == 0 && f->is_synced && f->table != 0 &&
         store_mirror_add_table(f->env->mirror, f->table, f->written)) {
+        uint64_t failed_reads = disk_failed_reads();
         error = copy_table(f);
+        if (error != 0 && disk_failed_reads() != failed_reads) {
+            store_mirror_copy_later(f->env->mirror, f->table);
+            error = 0;
+        }
     }
     buf_deinit(&f->unwritten);
     if (f->kind == FILE_TABLE) {

@@ -74,6 +74,8 @@ bool ldb_env_claim(uint64_t bytes);
 uint64_t ldb_env_claimable(void);
 /* Whether the full memtable has got so much in large batches that it may have runs (ldb_runs.cc). */
 bool ldb_env_may_flush_runs(void);
+/* On the background thread it returns true, and the present job is followed by a pause. */
+bool ldb_env_give_up(void);
 /* Returns after a short time, or when there is other work. */
 void ldb_env_await_space(void);
 int ldb_env_remove(struct ldb_env *e, const char *path);

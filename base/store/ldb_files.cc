@@ -140,6 +140,12 @@ bool WholeFiles::hides(Slice first, Slice last)
            });
 }
 
+std::unique_lock<std::recursive_mutex> WholeFiles::lock_writes()
+{
+    return damage_->makes_holes() ? std::unique_lock(writing_)
+                                  : std::unique_lock<std::recursive_mutex>();
+}
+
 void WholeFiles::note_write(const ldb_changes *changes)
 {
     SharedRanges list = ranges();
@@ -300,14 +306,20 @@ Status WholeFiles::recover()
     RangeList found;
     std::string holes;
     Status s = may_have_records() ? read_records(&found, &holes) : Status();
-    s = s.ok() ? damage_->load_holes(holes) : s;
+    s = s.ok() ? damage_->records_read(holes) : s;
     if (!s.ok()) {
         return s;
     }
-    if (!found.empty() && !damage_->has_lost_records()) {
+    if (!damage_->has_lost_records()) {
         for (const auto &range : found) {
             add_range(range);
         }
+    }
+    if (!(s = fill_holes(false))
+             .ok()) { /* The only replica of a group may need these keys to open. */
+        return s;
+    }
+    if (has_ranges()) {
         wake_reclaimer();
     }
     damage_->set_waker([this] { wake_reclaimer(); });

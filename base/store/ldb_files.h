@@ -6,7 +6,7 @@
  *         -> delete the records
  *
  * A file with a lost block in the range counts as one with dead entries, so a patch has it rewritten.
- * The reclaimer also records new holes, and rewrites flawed files (ldb_damage.h).
+ * The reclaimer also records new holes, reads their blocks again, and rewrites flawed files (ldb_damage.h).
  *
  * Invariants
  *  1 No file is dropped or rewritten for a range before its record is durable. Dropping a file can
@@ -24,6 +24,7 @@
 #ifndef BASE_LDB_FILES_H
 #define BASE_LDB_FILES_H
 
+#include "ldb_damage.h"
 #include "ldb_deleted.h"
 
 #include <condition_variable>
@@ -45,7 +46,6 @@ struct store_scrub;
 namespace leveldb
 {
 
-class Damage;
 class DBImpl;
 class MemTable;
 class Version;
@@ -90,6 +90,8 @@ class WholeFiles
     }
     /* Whether a deleted range has one of the keys from the first to the last. */
     bool hides(Slice first, Slice last);
+    /* Is held during a write. In a store that makes no holes it locks nothing. */
+    std::unique_lock<std::recursive_mutex> lock_writes();
     /* Call it before the changes are written, if has_ranges(). */
     void note_write(const ldb_changes *changes);
     store_snapshot_ldb *create_snapshot();
@@ -120,6 +122,8 @@ class WholeFiles
     /* Returns when the manifest has the present holes. */
     Status record_holes();
     Status scrub(store_scrub *pass, size_t bytes);
+    /* Closes the holes that their sources can fill now (ldb_damage.h). */
+    Status fill_holes(bool at_risk);
 
     /* ---- ldb_steps.cc ---- */
 
@@ -152,6 +156,9 @@ class WholeFiles
     std::unique_ptr<Iterator> open_table(const FileMetaData &file);
 
     Status run_round();
+    Status read_again();
+    Status refill(const Damage::Entries &entries, const std::function<bool()> &is_certain,
+                  bool *out_is_written);
     Status reclaim(const SharedRanges &ranges);
     Status find_unclean(const RangeList &ranges, std::set<uint64_t> *clean, Files *droppable,
                         Files *mixed);
@@ -181,6 +188,8 @@ class WholeFiles
 
     std::mutex deleting_;  /* is held from the write of a record until its range is listed */
     uint64_t next_id_ = 1; /* It guards this too. */
+    std::recursive_mutex writing_; /* keeps writers out of a refill, and comes after deleting_ */
+    std::atomic<uint64_t> reread_due_ms_{0};
 
     /* The database's mutex guards these. */
     SharedRanges ranges_;

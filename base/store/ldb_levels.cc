@@ -11,6 +11,7 @@
 #include "db/memtable.h"
 #include "db/table_cache.h"
 #include "db/version_set.h"
+#include "ldb_damage.h"
 #include "ldb_patch.h"
 #include "ldb_reader.h"
 #include "ldb_steps.h"
@@ -181,6 +182,7 @@ class Levels
         Status s = BuildTable(db->dbname_, db->env_, db->options_, db->table_cache_, all, &merged);
         delete all;
         db->mutex_.Lock();
+        s = s.ok() ? db->options_.damage->check_inputs() : s;
         if (s.ok()) {
             if (merged.file_size > 0) { /* All their blocks may be lost. */
                 edit.AddFile(0, merged.number, merged.file_size, merged.smallest, merged.largest);
@@ -306,8 +308,8 @@ void VersionSet::Finalize(Version *v)
 bool DBImpl::RearrangeLevels()
 {
     CutFilesForRuns();
-    Status s;
-    bool has_acted = Levels::rearrange(this, &s) || Levels::take_smaller_step(this, &s);
+    Status s = options_.damage->begin_compaction(versions_->NumLevelFiles(0));
+    bool has_acted = !s.ok() || Levels::rearrange(this, &s) || Levels::take_smaller_step(this, &s);
     ldb_shape_set_starved(options_.shape, s.IsNotSupportedError());
     if (!has_acted) {
         return false;

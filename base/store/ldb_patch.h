@@ -36,16 +36,19 @@ static inline bool ldb_hides_older(struct slice key, struct slice next, uint64_t
 
 #include <string>
 
-/* The methods of ldb_damage.h that VersionSet calls. */
+/* The methods of ldb_damage.h that the library calls. */
 namespace leveldb
 {
 class Damage;
+class Slice;
 class Status;
 class TableCache;
 class VersionEdit;
 void ldb_note_edit(Damage *damage, const VersionEdit &edit);
 Status ldb_recover_holes(Damage *damage, TableCache *tables);
 void ldb_append_holes(Damage *damage, std::string *record, bool is_new_manifest);
+bool ldb_keeps_deletion(Damage *damage, const Slice &key);
+Status ldb_check_inputs(Damage *damage);
 } // namespace leveldb
 #endif
 

@@ -165,6 +165,7 @@ struct TableFile {
     ldb_shape *shape = nullptr;
     uint64_t data_end = 0;
     double expansion = 1; /* as in store_file */
+    bool is_blank = false; /* The whole file was lost when it was opened. */
     BlockRef index;
     std::vector<ldb_block *> slots;
     StoredBlock filter_bytes;
@@ -191,6 +192,15 @@ struct TableFile {
     {
         return stored().damage->may_absorb(error) &&
                stored().damage->lose(stored().number, index.get(), number, error);
+    }
+
+    /* A blank table may have entered the cache just after its hole was closed. It then opens that again. */
+    void check_blank() const
+    {
+        if (is_blank) {
+            stored().damage->lose(stored().number, nullptr, Damage::WHOLE_FILE,
+                                  ldb_status_of(stored().path, EIO));
+        }
     }
 
     Status without_damage(const Status &s) const
@@ -322,7 +332,11 @@ struct TableFile {
             s = place_of(number, &place) ? read_block(file, place, out, neighbors)
                                          : Status::Corruption("bad block handle");
         }
-        if (is_gone || (!s.ok() && lose(number, s))) {
+        if (!s.ok()) {
+            is_gone = lose(number, s);
+            s = ldb_excuse_read(s);
+        }
+        if (is_gone && !s.IsNotSupportedError()) {
             *out = empty_block();
             return Status::OK();
         }
@@ -482,18 +496,22 @@ Status Table::Open(const Options &options, RandomAccessFile *file, uint64_t file
     rep->cache = static_cast<ldb_cache *>(options.decoded_blocks);
     rep->shape = options.shape;
     Footer footer;
-    bool is_lost = rep->is_lost(Damage::WHOLE_FILE);
+    bool is_lost = stored->file.file == nullptr || rep->is_lost(Damage::WHOLE_FILE);
     Status s = is_lost ? Status() : rep->read_index(file_size, &footer);
-    if (is_lost ||
-        (!s.ok() && stored->damage->lose(stored->number, nullptr, Damage::WHOLE_FILE, s))) {
+    if (!s.ok()) {
+        is_lost = stored->damage->lose(stored->number, nullptr, Damage::WHOLE_FILE, s);
+        s = ldb_excuse_read(s);
+    }
+    if (is_lost && !s.IsNotSupportedError()) {
+        rep->is_blank = true;
         rep->index = empty_block();
         s = Status::OK();
     } else if (s.ok()) {
         rep->data_end = footer.metaindex_handle().offset();
         rep->slots.resize(rep->index->count);
         bool has_filters = ldb_shape_wants_filters(rep->shape, stored->number);
-        s = rep->read_names(has_filters ? options.filter_policy : nullptr,
-                            footer.metaindex_handle());
+        s = ldb_excuse_read(rep->read_names(has_filters ? options.filter_policy : nullptr,
+                                            footer.metaindex_handle()));
     }
     if (s.ok()) {
         ldb_shape_count_index(rep->shape, rep->memory_bytes());
@@ -511,12 +529,14 @@ Table::~Table()
 
 Iterator *Table::NewIterator(const ReadOptions &options) const
 {
+    rep_->check_blank();
     return new TableIterator(rep_, options.fill_cache);
 }
 
 Status Table::InternalGet(const ReadOptions &options, const Slice &key, void *arg,
                           void (*handle_result)(void *, const Slice &, const Slice &))
 {
+    rep_->check_blank();
     if (rep_->rejects(ldb_filter_hash(ldb_untagged(ours(key))))) {
         return Status::OK();
     }

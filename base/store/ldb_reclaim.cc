@@ -34,6 +34,8 @@ namespace leveldb
 static constexpr std::chrono::milliseconds ROUND_DELAY(250);
 static constexpr std::chrono::seconds RETIRED_LOOK(1);
 static constexpr std::chrono::milliseconds SPACE_LOOK(500);
+/* Lost blocks are read again after so long, or after a multiple of what that has taken. */
+static constexpr uint64_t REREAD_MS_MIN = 500, REREAD_MS_MAX = 30000, REREAD_SHARE = 10;
 static constexpr int INGEST_LEVEL_MIN = 2;
 static constexpr uint64_t NOTICED_BY_ALL = UINT64_MAX, NOTICED_BY_NONE = 0;
 
@@ -104,8 +106,9 @@ void WholeFiles::run_reclaimer()
     std::unique_lock<std::mutex> lock(mutex_);
     auto is_wanted = [this] { return is_stopping_ || rounds_done_ < rounds_wanted_; };
     bool has_retired = false;
+    bool has_damage = false;
     while (failure_.ok()) {
-        if (has_retired) {
+        if (has_retired || has_damage) {
             wait_at_most(changed_, lock, RETIRED_LOOK, is_wanted);
         } else {
             changed_.wait(lock, is_wanted);
@@ -115,8 +118,10 @@ void WholeFiles::run_reclaimer()
             return;
         }
         uint64_t round = rounds_wanted_;
+        reread_due_ms_ = waiters_ > 0 ? 0 : reread_due_ms_.load();
         lock.unlock();
         Status s = run_round();
+        has_damage = damage_->has_reports();
         bool is_unfit = s.IsNotSupportedError();
         if (s.ok() || is_unfit) {
             s = in_background([&] { return remove_retired(&has_retired); });
@@ -137,7 +142,11 @@ void WholeFiles::run_reclaimer()
 
 Status WholeFiles::run_round()
 {
-    Status s = record_holes();
+    Status s = read_again();
+    s = s.ok() ? record_holes() : s;
+    if (s.ok() && damage_->holds_back(0)) {
+        return Status::NotSupported("the round waits for a block that cannot be read");
+    }
     SharedRanges list = ranges();
     if (s.ok() && list != nullptr) {
         s = reclaim(list);
@@ -147,6 +156,74 @@ Status WholeFiles::run_round()
     }
     return s.ok() ? record_holes() : s; /* It also reports the files that are gone now. */
 }
+
+/* ---- blocks that can be read again ---- */
+
+Status WholeFiles::read_again()
+{
+    uint64_t begun_ms = monotonic_ms();
+    if (!damage_->has_reports() || begun_ms < reread_due_ms_) {
+        return {};
+    }
+    std::vector<Damage::Reread> files = damage_->reread_live_files();
+    uint64_t taken_ms = monotonic_ms() - begun_ms;
+    Status s = files.empty() ? Status() : in_background([&] {
+        for (const Damage::Reread &file : files) {
+            damage_->take_back(file);
+        }
+        return Status();
+    });
+    begun_ms = monotonic_ms();
+    s = s.ok() ? fill_holes(false) : s;
+    taken_ms += monotonic_ms() - begun_ms;
+    reread_due_ms_ =
+        monotonic_ms() + std::clamp(REREAD_SHARE * taken_ms, REREAD_MS_MIN, REREAD_MS_MAX);
+    return s;
+}
+
+/* Only a salvage gets to see records here. It must not write one, which would delete later keys. */
+Status WholeFiles::refill(const Damage::Entries &entries, const std::function<bool()> &is_certain,
+                          bool *out_is_written)
+{
+    std::lock_guard<std::mutex> deleting(deleting_);
+    auto writing = lock_writes();
+    Reading reading = begin_reading(nullptr, false);
+    std::unique_ptr<Iterator> stored(reading.entries);
+    RangeList deleted = reading.deleted != nullptr ? *reading.deleted : RangeList();
+    ldb_changes changes = {};
+    for (const auto &[key, entry] : entries) {
+        uint64_t sequence = entry.tag >> 8;
+        ldb_seek_entries(stored.get(), key);
+        bool is_obsolete = (stored->Valid() && ExtractUserKey(stored->key()) == key &&
+                            ldb_tag(ours(stored->key())) >> 8 >= sequence) ||
+                           std::any_of(deleted.begin(), deleted.end(), [&](const auto &range) {
+                               return range->holds(key) && sequence < range->sequence;
+                           });
+        if (!is_obsolete && (entry.tag & 0xFF) == LDB_DELETE) {
+            ldb_changes_delete(&changes, ours(key));
+        } else if (!is_obsolete && !Slice(key).starts_with(ldb_records_start())) {
+            ldb_changes_put(&changes, ours(key), ours(entry.value));
+        }
+    }
+    *out_is_written = stored->status().ok() && is_certain() && !is_stopping_;
+    if (*out_is_written && changes.count > 0) {
+        return write(&changes, false);
+    }
+    ldb_changes_deinit(&changes);
+    return {};
+}
+
+Status WholeFiles::fill_holes(bool at_risk)
+{
+    std::vector<Damage::Filled> filled;
+    Status s = damage_->read_sources(at_risk, std::bind_front(&WholeFiles::refill, this), &filled);
+    if (s.ok() && !filled.empty() && (s = status_of_text(ldb_env_make_table(env_, owner_))).ok()) {
+        damage_->close_filled(filled);
+    }
+    return s;
+}
+
+/* ---- holes and scrubs ---- */
 
 Status WholeFiles::record_holes()
 {
@@ -165,6 +242,9 @@ Status WholeFiles::record_holes()
 
 Status WholeFiles::scrub(store_scrub *pass, size_t bytes)
 {
+    if (bytes == 0) { /* Each scrub begins so. */
+        reread_due_ms_ = 0;
+    }
     db_->mutex_.Lock();
     Version *version = db_->versions_->current();
     version->Ref();
@@ -190,6 +270,8 @@ Status WholeFiles::await_reclaimed()
     if (!has_ranges() && !damage_->has_reports()) {
         return {};
     }
+    Damage::Urgency urgency(damage_);
+    reread_due_ms_ = 0;
     wake_reclaimer();
     std::unique_lock<std::mutex> lock(mutex_);
     uint64_t round = rounds_wanted_;
@@ -462,6 +544,10 @@ Status WholeFiles::reclaim(const SharedRanges &ranges)
         }
         s = s.ok() ? unfit : s;
     }
+    if (s.ok()) { /* invariant 5 of ldb_damage.h */
+        damage_->note_deleted(*ranges);
+        s = record_holes();
+    }
     if (s.ok() && !bug_on(BUG_INGEST_UNDER_RECORD)) {
         s = delete_records(*ranges);
     }
@@ -521,7 +607,7 @@ Status WholeFiles::clear_spans(const Files &tables)
             s = await_reclaimed();
         }
         s = s.ok() ? has_entries(table, &is_used) : s;
-        is_used |= damage_->has_lost(0, table.smallest.user_key(), table.largest.user_key());
+        is_used |= damage_->has_hole(table.smallest.user_key(), table.largest.user_key());
         if (s.ok() && is_used) {
             doomed.push_back(&table);
         }
@@ -579,6 +665,7 @@ Status WholeFiles::link_in(const Files &tables)
 
 Status WholeFiles::ingest(const std::vector<std::string> &paths)
 {
+    Damage::Urgency urgency(damage_);
     Files tables(paths.size());
     Status s = in_background([&] {
         for (FileMetaData &table : tables) {
@@ -600,10 +687,12 @@ Status WholeFiles::ingest(const std::vector<std::string> &paths)
         }
         s = clear_spans(tables);
     }
+    uint64_t losses = damage_->losses();
     if (s.ok()) {
         s = in_background([&] { return link_in(tables); });
     }
-    while (s.IsNotSupportedError() && space_may_wait()) {
+    while (s.IsNotSupportedError() &&
+           (std::exchange(losses, damage_->losses()) != damage_->losses() || space_may_wait())) {
         std::this_thread::sleep_for(SPACE_LOOK);
         s = in_background([&] { return link_in(tables); });
     }

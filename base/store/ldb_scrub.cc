@@ -1,181 +1,20 @@
-/*
- * The part of ldb_damage.h that looks for damage. It opens each file anew and reads past the page
- * cache, so that no cache answers for the disk and none is disturbed.
- */
+/* The part of ldb_damage.h that looks for damage. It opens each file anew, and reads past the page cache. */
 #include "db/filename.h"
 #include "db/table_cache.h"
 #include "ldb_damage.h"
 #include "ldb_files.h"
-#include "ldb_reader.h"
-#include "table/block.h"
-#include "table/format.h"
+#include "ldb_table_check.h"
 
 #include <algorithm>
-#include <cstring>
-#include <leveldb/comparator.h>
 
 extern "C" {
-#include "base/disk/file.h"
 #include "base/store/scrub.h"
-#include "ldb_block.h"
-#include "ldb_table.h"
 #include "store_hole_list.h"
 #include "store_mirror.h"
 }
 
 namespace leveldb
 {
-
-/* One table file as the disk has it. Each read is tried twice. */
-class TableCheck final : public RandomAccessFile
-{
-  public:
-    TableCheck(std::string path, uint64_t *read_bytes)
-        : path_(std::move(path)), read_bytes_(read_bytes)
-    {
-    }
-    TableCheck(const TableCheck &) = delete;
-    TableCheck &operator=(const TableCheck &) = delete;
-    ~TableCheck() override
-    {
-        if (file_ != nullptr) {
-            (void)disk_file_close(file_);
-        }
-    }
-
-    Status open(uint64_t size)
-    {
-        int error = disk_file_open_direct(path_.c_str(), &file_);
-        error = error != 0 ? disk_file_open_direct(path_.c_str(), &file_) : 0;
-        size_ = size;
-        if (error == 0 && (disk_file_size(file_) != size || size < Footer::kEncodedLength)) {
-            return Status::Corruption(path_, "it has not the size that the manifest lists");
-        }
-        return ldb_status_of(path_, error);
-    }
-
-    /* The place is a handle, perhaps with a checksum behind it. It may read so many bytes ahead. */
-    Status check_block(Slice place, uint64_t ahead_bytes, BlockHandle *out)
-    {
-        Slice bytes;
-        ahead_bytes_ = std::min(ahead_bytes, WINDOW_BYTES);
-        return out->DecodeFrom(&place).ok() ? read_block(*out, place, &bytes)
-                                            : Status::Corruption(path_, "bad block handle");
-    }
-
-    Status read_index(const FileMetaData &listed, std::shared_ptr<ldb_block> *out)
-    {
-        Status s = twice([&](bool is_first) {
-            Slice bytes;
-            Status read =
-                fetch(size_ - Footer::kEncodedLength, Footer::kEncodedLength, is_first, &bytes);
-            return read.ok() ? footer_.DecodeFrom(&bytes) : read;
-        });
-        BlockContents contents = {};
-        s = s.ok() ? read_contents(footer_.index_handle(), &contents) : s;
-        if (!s.ok()) {
-            return s;
-        }
-        Block owner(contents);
-        out->reset(ldb_block_decode(ours(contents.data)), ldb_block_unref);
-        if (*out == nullptr || !ldb_index_ends_with(out->get(), ours(listed.largest.Encode()))) {
-            out->reset();
-            return Status::Corruption(path_, "it is not the file that the manifest lists");
-        }
-        return s;
-    }
-
-    /* The block of names, and the filters. It follows read_index(). */
-    Status check_filters()
-    {
-        BlockContents contents = {};
-        Status s = read_contents(footer_.metaindex_handle(), &contents);
-        if (!s.ok()) {
-            return s;
-        }
-        Block names(contents);
-        std::unique_ptr<Iterator> it(names.NewIterator(BytewiseComparator()));
-        for (it->SeekToFirst(); it->Valid() && s.ok(); it->Next()) {
-            BlockHandle handle;
-            if (it->key() == LDB_FILTER_NAME || it->key().starts_with("filter.")) {
-                s = check_block(it->value(), 0, &handle);
-            }
-        }
-        return s.ok() ? it->status() : s;
-    }
-
-    /* For ReadBlock(), after read_block() has checked the same bytes. */
-    Status Read(uint64_t offset, size_t n, Slice *result, char *scratch) const override
-    {
-        Status s = fetch(offset, n, true, result);
-        if (s.ok()) {
-            *result = Slice(static_cast<char *>(memcpy(scratch, result->data(), n)), n);
-        }
-        return s;
-    }
-
-  private:
-    static constexpr uint64_t WINDOW_BYTES = 256 << 10;
-
-    template <class Try> static Status twice(Try attempt)
-    {
-        Status s = attempt(true);
-        return s.ok() ? s : attempt(false);
-    }
-
-    Status read_block(const BlockHandle &handle, Slice checksum, Slice *out) const
-    {
-        if (handle.size() > size_ || handle.offset() > size_ ||
-            handle.offset() + handle.size() + kBlockTrailerSize > size_) {
-            return Status::Corruption(path_, "a block lies outside of the file");
-        }
-        size_t len = handle.size() + kBlockTrailerSize;
-        size_t covered = len - sizeof(uint32_t);
-        return twice([&](bool is_first) {
-            Status s = fetch(handle.offset(), len, is_first, out);
-            const uint8_t *bytes = ours(*out).data;
-            if (s.ok() && !store_crc_holds(bytes, covered, bytes + covered)) {
-                return Status::Corruption(path_, "a block fails its checksum");
-            }
-            return s.ok() && !store_block_is_expected(ours(checksum), bytes + len)
-                       ? Status::Corruption(path_, "a block belongs to another place")
-                       : s;
-        });
-    }
-
-    Status read_contents(const BlockHandle &handle, BlockContents *out)
-    {
-        Slice bytes;
-        Status s = read_block(handle, {}, &bytes);
-        return s.ok() ? ReadBlock(this, ReadOptions(), handle, out) : s;
-    }
-
-    /* A second try reads only what it needs, because the error may lie behind that. */
-    Status fetch(uint64_t offset, size_t len, bool is_first_try, Slice *out) const
-    {
-        if (!is_first_try || offset < start_ || offset + len > start_ + window_.size()) {
-            uint64_t ahead = is_first_try ? std::min(ahead_bytes_, size_ - offset) : 0;
-            window_.resize(std::max<uint64_t>(len, ahead));
-            start_ = offset;
-            *read_bytes_ += window_.size();
-            int error = disk_file_read(file_, offset, window_.size(), window_.data());
-            if (error != 0) {
-                window_.clear();
-                return ldb_status_of(path_, error);
-            }
-        }
-        *out = theirs(slice_make(window_.data() + (offset - start_), len));
-        return {};
-    }
-
-    const std::string path_;
-    uint64_t *const read_bytes_;
-    disk_file *file_ = nullptr;
-    uint64_t size_ = 0, ahead_bytes_ = 0;
-    Footer footer_;
-    mutable std::vector<uint8_t> window_;
-    mutable uint64_t start_ = 0; /* of the window, in the file */
-};
 
 /* Deals with an error that the disk has given. The index is null unless a data block is concerned. */
 Status Damage::found(const FileMetaData &file, const ldb_block *index, uint32_t block,
@@ -186,6 +25,9 @@ Status Damage::found(const FileMetaData &file, const ldb_block *index, uint32_t 
     }
     if (store_mirror_doubles(mirror_)) {
         return repair_from_mirror(file.number, error);
+    }
+    if (!hole_list_is_allowed(holes_) && ldb_is_failed_read(error)) {
+        return error;
     }
     if (!hole_list_is_allowed(holes_)) {
         note_unmended(file.number, error);
@@ -232,7 +74,7 @@ Status Damage::check_frame(const FileMetaData &file, TableCheck *check)
 {
     scrubbed_file_ = file.number;
     scrubbed_index_.reset();
-    Status s = check->read_index(file, &scrubbed_index_);
+    Status s = check->read_index(file.largest.Encode(), &scrubbed_index_);
     s = s.ok() ? check->check_filters() : s;
     return s.ok() ? s : found(file, nullptr, WHOLE_FILE, s);
 }

@@ -5,6 +5,7 @@
 #include "db/filename.h"
 #include "db/table_cache.h"
 #include "db/version_set.h"
+#include "ldb_damage.h"
 #include "ldb_patch.h"
 #include "ldb_reader.h"
 #include "table/merger.h"
@@ -77,7 +78,7 @@ class WholeFiles::Steps::Survivors
   public:
     Survivors(DBImpl *db, const Merge &m)
         : filter_(m.deleted != nullptr ? m.deleted : std::make_shared<const RangeList>()),
-          version_(db->versions_->current()), level_(m.level),
+          damage_(db->options_.damage), version_(db->versions_->current()), level_(m.level),
           drops_deletions_(!m.above.empty() || m.has_older_entries),
           oldest_read_(db->snapshots_.empty() ? db->versions_->LastSequence()
                                               : db->snapshots_.oldest()->sequence_number())
@@ -136,13 +137,14 @@ class WholeFiles::Steps::Survivors
             last_key_.assign(key.data(), key.size());
             is_hidden_ = tag >> 8 <= oldest_read_;
             if (!is_hidden_ || !drops_deletions_ || (tag & 0xFF) != LDB_DELETE ||
-                is_in_deeper_level(key)) {
+                is_in_deeper_level(key) || damage_->keeps_deletion(key)) {
                 return;
             }
         }
     }
 
     DeadFilter filter_;
+    const Damage *const damage_;
     Version *const version_;
     const int level_;
     const bool drops_deletions_; /* That needs all older entries of the level. */
@@ -200,11 +202,15 @@ Status WholeFiles::Steps::write_table(const Merge &m, Survivors *entries, FileMe
 
 Status WholeFiles::Steps::merge(const Merge &m, const std::function<Status(VersionEdit *)> &apply)
 {
+    Damage *damage = db_->options_.damage;
+    Status s = damage->begin_compaction(db_->versions_->NumLevelFiles(0));
+    if (!s.ok()) {
+        return s;
+    }
     /* It keeps flushes in level 0. One could otherwise land between two inputs, where an output goes. */
     DBImpl::ManualCompaction mark = {};
     db_->manual_compaction_ = &mark;
     Files outputs;
-    Status s;
     {
         Survivors entries(db_, m);
         db_->mutex_.Unlock();
@@ -233,6 +239,7 @@ Status WholeFiles::Steps::merge(const Merge &m, const std::function<Status(Versi
         edit.AddFile(m.level, file.number, file.file_size, file.smallest, file.largest);
     }
     s = s.ok() ? db_->bg_error_ : s;
+    s = s.ok() ? damage->check_inputs() : s;
     s = s.ok() ? apply(&edit) : s;
     const Files &inputs = m.above.empty() ? m.beside : m.above;
     Log(db_->options_.info_log, "Merged %zu + %zu@%d files (%s .. %s) into %zu: %s", m.above.size(),
@@ -430,7 +437,13 @@ Status WholeFiles::compact_level(int level, Slice first, Slice last, const GoesO
     Steps::Manual m = {level, first.ToString(), last.ToString()};
     Status result;
     while (!m.is_done && (result.ok() || result.IsNotSupportedError()) && goes_on()) {
+        Steps::Manual before = m;
+        uint64_t losses = damage_->losses();
         Status s = take_step([&] { return Steps(db_, is_stopping_).advance(&m); });
+        if (s.IsNotSupportedError() && damage_->losses() != losses) { /* It knows the hole now. */
+            m = before;
+            continue;
+        }
         result = s.ok() ? result : s;
     }
     return result;
@@ -502,7 +515,7 @@ Status WholeFiles::purge_file(int level, const FileMetaData &file)
     }
     return take_step([&] {
         return read.ok() && level_of(file) == level ? Steps(db_, is_stopping_).purge(level, file)
-                                                    : read;
+                                                    : ldb_excuse_read(read);
     });
 }
 

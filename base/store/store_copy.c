@@ -1,6 +1,7 @@
 /* See store_copy.h. */
 #include "store_copy.h"
 
+#include "base/disk/failed_read.h"
 #include "base/disk/file.h"
 #include "base/scoped.h"
 #include "base/store/mirror.h"
@@ -26,7 +27,9 @@ static int read_part(struct disk_file *f, size_t at, size_t len, struct store_co
 {
     int error = disk_file_read(f, at, len, c->content.data + at);
     if (error == 0 && c->stored.len > 0) {
-        error = disk_read(disk_file_fd(f), disk_file_start(f) + at, len, c->stored.data + at);
+        error = (disk_bypasses_cache() ? disk_read_direct : disk_read)(
+            disk_file_fd(f), disk_file_start(f) + at, len, c->stored.data + at);
+        disk_note_read(disk_file_fd(f), disk_file_start(f) + at, len, error);
     }
     return error;
 }
@@ -183,6 +186,23 @@ struct status *store_file_error(const char *path, int error)
                                              : strerror(error));
     }
     return status_new(IO, "cannot read \"%s\": %s", path, strerror(error));
+}
+
+#define UNREAD "the disk has failed reads, so this may pass"
+
+struct status *store_unless_unread(struct status *st, uint64_t failed_reads)
+{
+    if (!status_is(st, STATUS_CORRUPT) || disk_failed_reads() == failed_reads) {
+        return st;
+    }
+    struct status *unread = status_new(IO, UNREAD ": %s", st->message);
+    status_free(st);
+    return unread;
+}
+
+bool store_is_unread(const struct status *st)
+{
+    return strncmp(st->message, UNREAD, strlen(UNREAD)) == 0;
 }
 
 struct status *store_write_error(const char *path, int error)

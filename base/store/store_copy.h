@@ -44,5 +44,8 @@ const char *store_file_name(struct arena *a, enum store_file_kind kind, uint64_t
 /* The errors for an errno of base/disk/file.h. */
 struct status *store_file_error(const char *path, int error) STATUS_MUST_CHECK;
 struct status *store_write_error(const char *path, int error) STATUS_MUST_CHECK;
+/* Takes a verdict on files. It becomes an IO error if disk_failed_reads() is no longer `failed_reads`. */
+struct status *store_unless_unread(struct status *st, uint64_t failed_reads) STATUS_MUST_CHECK;
+bool store_is_unread(const struct status *st);
 
 #endif

@@ -16,6 +16,7 @@ struct hole {
     uint64_t addition;  /* the count of additions when it last grew */
     uint64_t closed_at; /* the first epoch that it does not concern, or HOLE_OPEN */
     enum hole_stage stage;
+    bool needs_patch;
 };
 
 struct slice hole_key_above_all(void)
@@ -172,16 +173,36 @@ bool hole_list_hides_key(struct hole_list *l, uint64_t epoch, struct slice key)
 
 /* ---- for the stores ---- */
 
-void hole_list_add(struct hole_list *l, uint64_t file, struct slice start, struct slice end)
+/* Closes the part of a hole that lies in the range. */
+static void close_part(struct hole_list *l, size_t at, struct slice start, struct slice end,
+                       uint64_t epoch, enum hole_stage stage)
+{
+    struct hole h = l->holes[at];
+    struct slice from = buf_slice(&h.start);
+    struct slice to = buf_slice(&h.end);
+    append(l, h, from, start);
+    append(l, h, end, to);
+    h.closed_at = epoch;
+    h.stage = stage;
+    append(l, h, higher(from, start), lower(to, end));
+    erase(l, at);
+}
+
+static void add(struct hole_list *l, uint64_t file, struct slice start, struct slice end,
+                bool needs_patch)
 {
     ASSERT(slice_cmp(start, end) < 0);
     pthread_mutex_lock(&l->mutex);
-    struct hole added = {.file = file, .addition = ++l->additions, .closed_at = HOLE_OPEN};
+    struct hole added = {.file = file,
+                         .addition = ++l->additions,
+                         .closed_at = HOLE_OPEN,
+                         .needs_patch = needs_patch};
     buf_put_slice(&added.start, start);
     buf_put_slice(&added.end, end);
     for (size_t i = l->count; i-- > 0;) { /* Neighboring blocks of a file make one hole. */
         const struct hole *h = &l->holes[i];
-        if (h->file == file && h->closed_at == HOLE_OPEN && meets(h, start, end)) {
+        if (h->file == file && h->closed_at == HOLE_OPEN && h->needs_patch == needs_patch &&
+            meets(h, start, end)) {
             widen(&added, h);
             erase(l, i);
         }
@@ -191,6 +212,11 @@ void hole_list_add(struct hole_list *l, uint64_t file, struct slice start, struc
     pthread_mutex_unlock(&l->mutex);
     buf_deinit(&added.start);
     buf_deinit(&added.end);
+}
+
+void hole_list_add(struct hole_list *l, uint64_t file, struct slice start, struct slice end)
+{
+    add(l, file, start, end, false);
 }
 
 void hole_list_add_past(struct hole_list *l, struct slice start, struct slice end)
@@ -212,6 +238,52 @@ void hole_list_forget(struct hole_list *l, uint64_t file)
     }
     publish(l);
     pthread_mutex_unlock(&l->mutex);
+}
+
+void hole_list_recover(struct hole_list *l, uint64_t file, struct slice start, struct slice end)
+{
+    if (slice_cmp(start, end) >= 0) {
+        return;
+    }
+    pthread_mutex_lock(&l->mutex);
+    uint64_t epoch = raise_epoch(l);
+    for (size_t i = l->count; i-- > 0;) {
+        const struct hole *h = &l->holes[i];
+        if (h->file == file && h->closed_at == HOLE_OPEN && !h->needs_patch &&
+            meets(h, start, end)) {
+            close_part(l, i, start, end, epoch, HOLE_GONE);
+        }
+    }
+    join_oldest(l);
+    publish(l);
+    __atomic_add_fetch(&l->recoveries, 1, __ATOMIC_RELEASE);
+    pthread_mutex_unlock(&l->mutex);
+}
+
+void hole_list_visit_open(struct hole_list *l,
+                          void (*visit)(void *ctx, uint64_t file, struct slice start,
+                                        struct slice end),
+                          void *ctx)
+{
+    pthread_mutex_lock(&l->mutex);
+    for (size_t i = 0; i < l->count; i++) {
+        const struct hole *h = &l->holes[i];
+        if (h->closed_at == HOLE_OPEN) {
+            visit(ctx, h->needs_patch ? 0 : h->file, buf_slice(&h->start), buf_slice(&h->end));
+        }
+    }
+    pthread_mutex_unlock(&l->mutex);
+}
+
+bool hole_list_has_open(struct hole_list *l, uint64_t file)
+{
+    bool has = false;
+    pthread_mutex_lock(&l->mutex);
+    for (size_t i = 0; i < l->count && !has; i++) {
+        has = l->holes[i].file == file && l->holes[i].closed_at == HOLE_OPEN;
+    }
+    pthread_mutex_unlock(&l->mutex);
+    return has;
 }
 
 bool hole_list_has_file(struct hole_list *l, uint64_t file)
@@ -259,7 +331,7 @@ void hole_list_encode_range(struct hole_list *l, struct slice start, struct slic
     pthread_mutex_unlock(&l->mutex);
 }
 
-bool hole_list_decode(struct hole_list *l, struct slice record)
+static bool decode(struct hole_list *l, struct slice record, bool needs_patch)
 {
     struct reader r;
     for (reader_init(&r, record); reader_left(&r) > 0;) {
@@ -270,9 +342,19 @@ bool hole_list_decode(struct hole_list *l, struct slice record)
             return false;
         }
         __atomic_store_n(&l->is_allowed, true, __ATOMIC_RELEASE);
-        hole_list_add(l, file, start, end);
+        add(l, file, start, end, needs_patch);
     }
     return true;
+}
+
+bool hole_list_decode(struct hole_list *l, struct slice record)
+{
+    return decode(l, record, false);
+}
+
+bool hole_list_decode_patched(struct hole_list *l, struct slice record)
+{
+    return decode(l, record, true);
 }
 
 /* ---- for patches ---- */
@@ -298,15 +380,9 @@ void hole_list_close(struct hole_list *l, uint64_t mark, struct slice start, str
     pthread_mutex_lock(&l->mutex);
     uint64_t epoch = raise_epoch(l);
     for (size_t i = l->count; i-- > 0;) {
-        struct hole h = l->holes[i];
-        if (h.closed_at == HOLE_OPEN && h.addition <= mark && meets(&h, start, end)) {
-            struct slice from = buf_slice(&h.start);
-            struct slice to = buf_slice(&h.end);
-            append(l, h, from, start);
-            append(l, h, end, to);
-            h.closed_at = epoch;
-            append(l, h, higher(from, start), lower(to, end));
-            erase(l, i);
+        const struct hole *h = &l->holes[i];
+        if (h->closed_at == HOLE_OPEN && h->addition <= mark && meets(h, start, end)) {
+            close_part(l, i, start, end, epoch, h->stage);
         }
     }
     publish(l);

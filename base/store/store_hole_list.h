@@ -7,6 +7,7 @@
  * it has added the hole.
  *
  *   open -> closed by a patch -> left out of the store's record -> gone, except for older readers
+ *   open -> recovered, because its bytes can be read again -> gone likewise
  */
 #ifndef BASE_STORE_HOLE_LIST_H
 #define BASE_STORE_HOLE_LIST_H
@@ -20,6 +21,7 @@
 struct hole_list {
     uint64_t epoch;        /* atomic; odd while a patch is being written */
     uint64_t hidden_until; /* atomic; no hole concerns a reader of this epoch or a later one */
+    uint64_t recoveries;   /* atomic; it rises after each */
     bool is_allowed;       /* atomic */
 
     pthread_mutex_t patching; /* It is held while the epoch is odd. */
@@ -69,6 +71,14 @@ void hole_list_add(struct hole_list *l, uint64_t file, struct slice start, struc
 void hole_list_add_past(struct hole_list *l, struct slice start, struct slice end);
 /* Removes the holes of a file that has turned out to be intact. There must be no reader yet. */
 void hole_list_forget(struct hole_list *l, uint64_t file);
+/* Closes the file's holes in the range, which may be empty. The store has those keys again, durably. */
+void hole_list_recover(struct hole_list *l, uint64_t file, struct slice start, struct slice end);
+/* The file is 0 for a hole that only a patch can close. The function must not call the list. */
+void hole_list_visit_open(struct hole_list *l,
+                          void (*visit)(void *ctx, uint64_t file, struct slice start,
+                                        struct slice end),
+                          void *ctx);
+bool hole_list_has_open(struct hole_list *l, uint64_t file);
 /* Whether the store's record has to list a hole of the file. */
 bool hole_list_has_file(struct hole_list *l, uint64_t file);
 
@@ -80,6 +90,8 @@ void hole_list_encode_range(struct hole_list *l, struct slice start, struct slic
                             struct buf *out);
 /* Adds the holes of a record, and allows holes if there is one. False: the record is malformed. */
 bool hole_list_decode(struct hole_list *l, struct slice record);
+/* The same for holes whose patch a crash has interrupted. Only another patch closes them. */
+bool hole_list_decode_patched(struct hole_list *l, struct slice record);
 
 /* ---- for patches ---- */
 

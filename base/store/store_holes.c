@@ -30,6 +30,11 @@ bool store_has_hole(struct store *s, struct slice start, struct slice end)
     return hole_list_hides(s->holes, HOLE_OPEN - 1, start, end);
 }
 
+uint64_t store_recoveries(struct store *s)
+{
+    return __atomic_load_n(&s->holes->recoveries, __ATOMIC_ACQUIRE);
+}
+
 static int by_start(const void *a, const void *b)
 {
     return slice_cmp(((const struct store_hole *)a)->start, ((const struct store_hole *)b)->start);

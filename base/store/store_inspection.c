@@ -2,6 +2,7 @@
 #include "store_inspection.h"
 
 #include "base/disk/damage.h"
+#include "base/disk/failed_read.h"
 #include "base/disk/file.h"
 #include "base/files/shortage.h"
 #include "base/log.h"
@@ -334,7 +335,7 @@ static struct status *check_table(const struct store_inspection *x, struct liste
         }
         t->is_damaged[side] = status_consume(st);
     }
-    if (!is_mirrored || !t->is_damaged[STORE_ORIGINAL]) {
+    if (!is_mirrored || (!t->is_damaged[STORE_ORIGINAL] && !disk_bypasses_cache())) {
         return NULL;
     }
     struct store_merged_table merged = {0};
@@ -572,7 +573,8 @@ void store_inspection_repair_with(struct store_inspection *x, struct store_mirro
 
 bool store_inspection_run(struct store_inspection *x)
 {
-    x->error = inspect(x);
+    uint64_t failed_reads = disk_failed_reads();
+    x->error = store_unless_unread(inspect(x), failed_reads);
     if (x->error == NULL && x->mirror != NULL) {
         x->error = repair(x);
     }

@@ -423,7 +423,7 @@ static bool ldb_is_behind(struct store *base)
 void store_await_idle(struct store *s)
 {
     if (s->ops == &ldb_ops) {
-        ldb_env_await_idle(of(s)->env);
+        ldb_await_idle(of(s)->db);
     }
 }
 
@@ -527,6 +527,16 @@ struct status *store_scrub_tables(struct store *s, struct store_scrub *pass, siz
     }
     char *err = ldb_scrub(s->db, pass, bytes);
     return err == NULL ? NULL : status_take(of(s)->path, err);
+}
+
+bool store_awaits_reads(struct store *s)
+{
+    return s->db != NULL && ldb_awaits_reads(s->db);
+}
+
+struct status *store_fill_holes_at_risk(struct store *s)
+{
+    return s->db != NULL ? written(of(s), ldb_fill_holes_at_risk(s->db)) : NULL;
 }
 
 /* ---- base/store/range.h ---- */

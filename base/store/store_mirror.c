@@ -12,6 +12,7 @@
 
 #include "base/check.h"
 #include "base/disk/damage.h"
+#include "base/disk/failed_read.h"
 #include "base/disk/file.h"
 #include "base/disk/space.h"
 #include "base/files/shortage.h"
@@ -39,6 +40,7 @@
 #include <unistd.h>
 #include <uthash.h>
 
+enum { REREAD_MS = 1000 };
 enum { SYNC_AFTER_MS = 750, READ_BYTES = 256 << 10, PENDING_KEPT_BYTES = 4 << 20, CRC = 4 };
 enum { NOTE_BYTES = 20 }; /* number of the log u64 | its synced bytes u64 | crc u32 */
 #define NOTE_NAME "SYNCED"
@@ -93,7 +95,8 @@ struct store_mirror {
     uint64_t previous_log;
     uint64_t current;     /* the manifest that CURRENT names; 0 while that changes */
     uint64_t sync_due_ms; /* 0: the copies are synced */
-    bool has_suspects, is_ending;
+    uint64_t repair_due_ms; /* 0: no table is suspect */
+    bool is_ending;
     pthread_t thread;
 };
 
@@ -264,6 +267,35 @@ void store_mirror_table_copied(struct store_mirror *m, uint64_t number)
     pthread_mutex_unlock(&m->listing);
 }
 
+/* The thread repairs the table after so long. */
+static void suspect_table(struct store_mirror *m, uint64_t number, const char *path,
+                          uint64_t after_ms)
+{
+    pthread_mutex_lock(&m->listing);
+    struct known_table *t = find_table(m, number);
+    if (t != NULL) {
+        t->is_suspect = true;
+        damage_found(path, "a block is unreadable or invalid");
+    }
+    pthread_mutex_unlock(&m->listing);
+    pthread_mutex_lock(&m->mutex);
+    uint64_t due_ms = monotonic_ms() + after_ms;
+    m->repair_due_ms = m->repair_due_ms != 0 ? MIN(m->repair_due_ms, due_ms) : due_ms;
+    pthread_cond_signal(&m->changed);
+    pthread_mutex_unlock(&m->mutex);
+}
+
+void store_mirror_copy_later(struct store_mirror *m, uint64_t number)
+{
+    SCOPED_ARENA(a);
+    pthread_mutex_lock(&m->listing);
+    find_table(m, number)->is_being_copied = false;
+    pthread_mutex_unlock(&m->listing);
+    suspect_table(m, number,
+                  path_of(m, a, STORE_ORIGINAL, store_file_name(a, STORE_FILE_TABLE, number)),
+                  REREAD_MS);
+}
+
 static struct status *rewrite_table(struct store_mirror *m, struct known_table *t,
                                     const char *const paths[STORE_SIDES],
                                     const struct store_merged_table *merged)
@@ -305,7 +337,10 @@ struct status *store_mirror_repair_table(struct store_mirror *m, uint64_t number
     const char *paths[] = {path_of(m, a, STORE_ORIGINAL, name), path_of(m, a, STORE_MIRROR, name)};
     struct store_merged_table merged = {0};
     pthread_mutex_lock(&m->repairing);
+    uint64_t failed_reads = disk_failed_reads();
     struct status *st = store_merge_table(paths, before.bytes, &merged);
+    bool is_unread = st != NULL && disk_failed_reads() != failed_reads;
+    st = store_unless_unread(st, failed_reads);
     pthread_mutex_lock(&m->listing);
     struct known_table *t = find_table(m, number);
     if (t == NULL) { /* It was removed while it was read. */
@@ -319,6 +354,9 @@ struct status *store_mirror_repair_table(struct store_mirror *m, uint64_t number
     pthread_mutex_unlock(&m->listing);
     pthread_mutex_unlock(&m->repairing);
     buf_deinit(&merged.content);
+    if (is_unread) {
+        suspect_table(m, number, paths[STORE_ORIGINAL], REREAD_MS);
+    }
     return st;
 }
 
@@ -349,13 +387,13 @@ static struct status *repair_tables(struct store_mirror *m, enum which_tables wh
     return first;
 }
 
-/* For a repair whose error nobody else would get. The next scrub tries again. */
+/* For a repair whose error nobody else would get. The next scrub tries again. Failed reads are reported as damage. */
 static void log_failure(struct status *st)
 {
-    if (st != NULL) {
+    if (st != NULL && !store_is_unread(st)) {
         LOGE("store", "a repair has failed: %s", st->message);
-        status_free(st);
     }
+    status_free(st);
 }
 
 /* A copy is never in the page cache, so an ordinary read would make disk_is_read() true. With
@@ -394,21 +432,6 @@ void store_mirror_check_table(struct store_mirror *m, uint64_t number)
     }
 }
 
-static void suspect_table(struct store_mirror *m, uint64_t number, const char *path)
-{
-    pthread_mutex_lock(&m->listing);
-    struct known_table *t = find_table(m, number);
-    if (t != NULL) {
-        t->is_suspect = true;
-        damage_found(path, "a block is unreadable or invalid");
-    }
-    pthread_mutex_unlock(&m->listing);
-    pthread_mutex_lock(&m->mutex);
-    m->has_suspects = true;
-    pthread_cond_signal(&m->changed);
-    pthread_mutex_unlock(&m->mutex);
-}
-
 /* The original is opened again, because the reader may still have the file from before a repair. */
 bool store_table_read_mirror(const struct store_table *t, uint64_t offset, size_t len,
                              struct slice checksum, uint8_t *out)
@@ -432,7 +455,7 @@ bool store_table_read_mirror(const struct store_table *t, uint64_t offset, size_
             return true;
         }
         if (turn == 0) {
-            suspect_table(m, t->number, path);
+            suspect_table(m, t->number, path, 0);
         }
     }
     return false;
@@ -493,7 +516,9 @@ static void *mirror_main(void *arg)
     int note_error = 0;
     (void)pthread_setname_np(pthread_self(), "mirror");
     pthread_mutex_lock(&m->mutex);
-    while (!m->is_ending || m->sync_due_ms != 0 || m->has_suspects) {
+    bool is_last_repair_done = false;
+    while (!m->is_ending || m->sync_due_ms != 0 ||
+           (m->repair_due_ms != 0 && !is_last_repair_done)) {
         if (m->sync_due_ms != 0 && (m->is_ending || monotonic_ms() >= m->sync_due_ms)) {
             uint64_t previous = m->previous_log;
             struct expected newest = m->newest[STORE_FILE_LOG];
@@ -506,14 +531,16 @@ static void *mirror_main(void *arg)
             note_error = error;
             sync_logs(m, previous, newest.number);
             pthread_mutex_lock(&m->mutex);
-        } else if (m->has_suspects) {
-            m->has_suspects = false;
+        } else if (m->repair_due_ms != 0 && (m->is_ending || monotonic_ms() >= m->repair_due_ms)) {
+            m->repair_due_ms = 0;
+            is_last_repair_done = m->is_ending;
             pthread_mutex_unlock(&m->mutex);
             log_failure(repair_tables(m, SUSPECT_TABLES));
             pthread_mutex_lock(&m->mutex);
-        } else if (m->sync_due_ms != 0) {
-            struct timespec due = {(time_t)(m->sync_due_ms / 1000),
-                                   (long)(m->sync_due_ms % 1000) * 1000000};
+        } else if (m->sync_due_ms != 0 || m->repair_due_ms != 0) {
+            uint64_t due_ms =
+                MIN(m->sync_due_ms - 1, m->repair_due_ms - 1) + 1; /* 0 counts as never. */
+            struct timespec due = {(time_t)(due_ms / 1000), (long)(due_ms % 1000) * 1000000};
             (void)pthread_cond_clockwait(&m->changed, &m->mutex, CLOCK_MONOTONIC, &due);
         } else {
             pthread_cond_wait(&m->changed, &m->mutex);

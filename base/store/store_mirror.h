@@ -60,7 +60,9 @@ bool store_mirror_add_table(struct store_mirror *m, uint64_t number, uint64_t by
 int store_mirror_create_file(struct store_mirror *m, const char *name, unsigned flags,
                              struct disk_file **out);
 void store_mirror_table_copied(struct store_mirror *m, uint64_t number);
-/* Rewrites a bad copy from both. CORRUPT: that is not possible. */
+/* In place of that, if the original cannot be read. */
+void store_mirror_copy_later(struct store_mirror *m, uint64_t number);
+/* Rewrites a bad copy from both. CORRUPT: that is not possible. After a failed read it is tried again by itself. */
 struct status *store_mirror_repair_table(struct store_mirror *m, uint64_t number) STATUS_MUST_CHECK;
 /* Before a table is opened. Repairs it if its size or its footer is wrong. */
 void store_mirror_check_table(struct store_mirror *m, uint64_t number);

@@ -83,7 +83,7 @@ struct disk {
     _Atomic uint64_t iops, bytes_per_s; /* 0 is no limit. */
     _Atomic uint64_t sets;              /* 0 is a cache that has every page. */
     _Atomic uint64_t generation;        /* Raising it empties the cache. */
-    _Atomic uint64_t stall, keeps_syncs, fails_syncs;
+    _Atomic uint64_t stall, keeps_syncs, fails_syncs, fails_reads;
     _Atomic uint64_t stalled_calls;
     char root[PATH_BYTES];
     struct thread_counts threads[THREADS];
@@ -356,6 +356,10 @@ static bool is_on_disk(int fd)
 /* Follows a real read that gave `len` bytes, and returns the result for the caller. */
 static ssize_t after_read(int fd, off_t offset, ssize_t len, bool may_wait)
 {
+    if (len > 0 && is_on_disk(fd) && RELAXED(disk->fails_reads) != 0) {
+        errno = EIO;
+        return -1;
+    }
     if (len <= 0 || !is_on_disk(fd) || RELAXED(disk->sets) == 0) {
         return len;
     }

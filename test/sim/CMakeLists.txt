@@ -161,10 +161,11 @@ sherd_add_test(spread_hot COMMAND spread hot NEEDS spread TIMEOUT 300 LABELS sim
 
 # One real store on a disk that loses power: dropped files, ingestion and key rotation.
 sherd_executable(store_sim SOURCES store_sim.c store_disk.c child.c LINK sherd_base)
-target_link_options(store_sim PRIVATE -Wl,--wrap=fdatasync,--wrap=rename,--wrap=unlink,--wrap=unlinkat)
+target_link_options(store_sim PRIVATE -Wl,--wrap=fdatasync,--wrap=rename,--wrap=unlink,--wrap=unlinkat
+  -Wl,--wrap=disk_read,--wrap=disk_read_direct)
 sherd_add_test(store_sim COMMAND store_sim 1 10 NEEDS store_sim TIMEOUT 300 LABELS sim)
 foreach(bug RANGE_DROP_EARLY RANGE_DROP_REUSED RANGE_FORGET_EARLY INGEST_UNDER_RECORD RUN_BELOW_OLDER
-    KEYS_NO_SYNC KEYS_NO_SYNC_AT_START CONVERT_NO_SYNC)
+    HOLE_NOT_READ_AGAIN HOLE_LOSES_DELETIONS KEYS_NO_SYNC KEYS_NO_SYNC_AT_START CONVERT_NO_SYNC)
   sherd_add_test(store_sim_${bug} COMMAND store_sim 1 400 ${bug} NEEDS store_sim TIMEOUT 600 LABELS sim)
 endforeach()
 

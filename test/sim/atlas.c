@@ -130,19 +130,29 @@ static void print_key(struct slice key)
     }
 }
 
+/* Otherwise it cannot tell whose keys a hole has. Damage to a snapshot that is being installed ends the node. */
+static bool is_settled(struct group_host *h)
+{
+    bool is = h->group_count == group_count_at(h, h->home) && h->damage.is_busy != NULL &&
+              !h->damage.is_busy(h->damage.ctx);
+    LIST_FOREACH(it, &h->groups)
+    {
+        const struct group *g = LIST_ITEM(it, struct group, link);
+        is &= g->state == GROUP_RUNNING && g->install_in == NULL;
+    }
+    return is;
+}
+
 static void damage(struct cluster_node *n, struct group_host *h)
 {
     SCOPED_ARENA(a);
     struct store_hole hole = draw_hole(h, a);
-    /* It cannot tell whose keys these are. Damage to a snapshot that is being installed ends the node. */
-    if (h->group_count != group_count_at(h, h->home) || h->damage.is_busy == NULL ||
-        h->damage.is_busy(h->damage.ctx)) {
+    if (!is_settled(h)) {
         return;
     }
     LIST_FOREACH(it, &h->groups)
     {
-        struct group *g = LIST_ITEM(it, struct group, link);
-        if (g->state != GROUP_RUNNING || g->install_in != NULL || !may_lose(g, hole, a)) {
+        if (!may_lose(LIST_ITEM(it, struct group, link), hole, a)) {
             return;
         }
     }
@@ -184,6 +194,101 @@ void atlas_start(void)
         patch_bytes = 1 + rng_below(&rng, 500);
     }
     strike(NULL);
+}
+
+/* ---- failed reads that pass ---- */
+
+static uint64_t outage_ends_ns;
+
+/* The only voter of a group does not start without its records, and a simulated start cannot wait. */
+static bool has_sole_voter(struct group_host *h)
+{
+    bool has = false;
+    LIST_FOREACH(it, &h->groups)
+    {
+        has |= raft_voter_count(&LIST_ITEM(it, struct group, link)->raft) <= 1;
+    }
+    return has;
+}
+
+/* The hole is that of the first store, unless it is given. */
+static void begin_outage(uint64_t nodes, struct store_hole hole, uint64_t ms)
+{
+    SCOPED_ARENA(a);
+    outage_ends_ns = now() + ms_to_ns(ms);
+    for (int id = 1; id <= world.cluster.node_count; id++) {
+        struct cluster_node *n = &world.cluster.nodes[id];
+        for (unsigned i = 0; (nodes >> id & 1) != 0 && n->is_booted && i < n->thread_count; i++) {
+            struct group_host *h = n->loops.at[i].host;
+            if (h == NULL || h->group_count == 0 || !h->damage.has_allowed_holes ||
+                !is_settled(h) || has_sole_voter(h)) {
+                continue;
+            }
+            hole = hole.end.len != 0 ? hole : draw_hole(h, a);
+            if (world.cluster.trace) {
+                printf("%.3f reads fail for %d ms on node %d, store %u:", (double)now() / 1e9,
+                       (int)ms, id, h->home);
+                print_key(hole.start);
+                print_key(hole.end);
+                printf("\n");
+            }
+            store_mem_fail_reads(h->opt.state, hole.start, hole.end);
+        }
+    }
+}
+
+static struct store_hole all_keys(void)
+{
+    return (struct store_hole){slice_str("\1"), slice_str("\xff")};
+}
+
+/* It goes on until the run ends, since a node may start again with the holes of an earlier outage. */
+static void watch_outages(void *ctx)
+{
+    (void)ctx;
+    struct cluster *c = &world.cluster;
+    for (int id = 1; id <= c->node_count && now() >= outage_ends_ns; id++) {
+        const struct cluster_node *n = &c->nodes[id];
+        for (unsigned i = 0; n->is_up && i < n->thread_count; i++) {
+            if (n->loops.at[i].state != NULL) {
+                store_mem_read_again(n->loops.at[i].state);
+            }
+        }
+    }
+    if (world.healed_ns == 0 && now() >= outage_ends_ns && rng_below(&rng, 12) == 0) {
+        uint64_t kind = rng_below(&rng, 3), one = 2ULL << rng_below(&rng, (uint64_t)c->node_count);
+        uint64_t nodes = kind == 0 ? one : kind == 1 ? one | rng_next(&rng) : UINT64_MAX;
+        struct store_hole hole = rng_below(&rng, 4) == 0 ? all_keys() : (struct store_hole){0};
+        begin_outage(nodes, hole, 1 + rng_below(&rng, 1U << rng_below(&rng, 12)));
+    }
+    uint64_t next_ns = now() + ms_to_ns(50);
+    sim_at(c->sim, outage_ends_ns > now() && outage_ends_ns < next_ns ? outage_ends_ns : next_ns,
+           watch_outages, NULL);
+}
+
+void atlas_start_outages(void)
+{
+    rng_seed(&rng, world.cluster.seed ^ 0xa71a6);
+    outage_ends_ns = now();
+    watch_outages(NULL);
+}
+
+/* It is renewed each second, for the stores that it could not strike before. Minutes of a cluster that still commits
+ * would cost too much. */
+void atlas_end_outages(void)
+{
+    enum { BUSY_SECONDS_MAX = 6 };
+    uint64_t seconds =
+        outage_ends_ns != 0 && rng_below(&rng, 16) == 0 ? 5 + rng_below(&rng, 175) : 0;
+    for (int busy = 0; seconds > 0 && busy < BUSY_SECONDS_MAX; seconds--) {
+        int commits = world.commits_after_heal;
+        begin_outage(UINT64_MAX, all_keys(), 1100);
+        sim_run(world.cluster.sim, now() + SECOND, NULL, NULL);
+        busy += world.commits_after_heal != commits;
+    }
+    if (outage_ends_ns > now()) {
+        sim_run(world.cluster.sim, outage_ends_ns, NULL, NULL);
+    }
 }
 
 bool atlas_is_damaged(const struct cluster_node *n)

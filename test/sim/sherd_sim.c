@@ -791,6 +791,9 @@ static void run_clients(const struct sim_options *options)
             nemesis_start();
         }
         bool is_ordinary = !world.calm && !options->equal_settings;
+        if (is_ordinary && c->seed % 29 < 7) {
+            atlas_start_outages();
+        }
         if (options->damage || (is_ordinary && c->seed % 23 < 10)) {
             atlas_start();
         }
@@ -800,6 +803,7 @@ static void run_clients(const struct sim_options *options)
         sim_run(c->sim, now() + WORLD_RUN_NS, NULL, NULL);
     }
     nemesis_heal();
+    atlas_end_outages();
     if (!cluster_wait_booted(c, 20 * SECOND)) {
         cluster_stuck(c, "not all nodes serve 20 s after the faults");
     }

@@ -10,6 +10,8 @@
  * A third of the seeds have a synced store, whose every write must survive. The mirror begins at the
  * start or at some step. No power failure may be reported as damage, and a scrub must find none.
  *
+ * During some steps the disk fails reads, of all files or of some blocks. Afterwards all keys must be back.
+ *
  * The store's threads are real, so a seed repeats the steps but not their interleaving with compactions.
  * With a planted bug, success means that some seed fails.
  */
@@ -23,12 +25,15 @@
 #include "base/mem.h"
 #include "base/rng.h"
 #include "base/scoped.h"
+#include "base/store/holes.h"
 #include "base/store/mirror.h"
 #include "base/store/range.h"
 #include "base/store/scrub.h"
 #include "base/store/sizes.h"
 
+#include <errno.h>
 #include <ftw.h>
+#include <glob.h>
 #include <inttypes.h>
 #include <stdatomic.h>
 #include <stdio.h>
@@ -64,6 +69,8 @@ struct run {
     struct rng rng, image_rng;
     unsigned operator_keys, round;
     bool is_synced, is_mirrored;
+    bool has_had_outage;
+    unsigned patched_key; /* It was deleted as a range during the outage. */
     uint32_t writes;
     const char *dir;
     struct store *store;
@@ -106,6 +113,8 @@ static void open_store(struct run *r, bool must_exist)
                               .paranoid = true,
                               .synced = r->is_synced,
                               .replayed = !r->is_synced,
+                              .makes_holes = !r->is_synced,
+                              .has_peers = !r->is_synced,
                               .must_exist = must_exist};
     o.mirror = r->is_mirrored ? arena_printf(a, "%s/" MIRROR_FOLDER "/state", r->dir) : NULL;
     require(r, encryption_open(r->dir, r->key_file));
@@ -178,7 +187,7 @@ static void close_store(struct run *r)
     encryption_close();
     SCOPED_ARENA(a);
     struct damage *found = NULL;
-    if (damage_list(a, &found) > 0) {
+    if (damage_list(a, &found) > 0 && !r->has_had_outage) {
         require(r, status_new(CORRUPT, "\"%s\" counts as damaged: %s", found->path, found->what));
     }
 }
@@ -278,6 +287,97 @@ static void begin_mirror(struct run *r)
     require(r, stores_begin_mirrors(r->dir));
 }
 
+/* ---- failed reads ---- */
+
+static struct {
+    atomic_bool is_total;
+    ino_t inodes[256]; /* Otherwise one block fails in each of these files. */
+    atomic_int count;
+} outage;
+
+static bool fails(int fd, uint64_t offset, size_t len)
+{
+    /* It lies in the second block. The first may have records, and without those a file cannot become a source. */
+    enum { BAD_BYTE = 10000, TAIL_BYTES = 1500 };
+    struct stat info = {0};
+    bool is_hit = false;
+    for (int i = outage.count > 0 && fstat(fd, &info) == 0 ? outage.count : 0; i-- > 0;) {
+        is_hit |= outage.inodes[i] == info.st_ino && offset <= BAD_BYTE &&
+                  BAD_BYTE < offset + len && info.st_size > BAD_BYTE + TAIL_BYTES;
+    }
+    return outage.is_total || is_hit;
+}
+
+/* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp): the linker's names. */
+int __real_disk_read(int fd, uint64_t offset, size_t len, uint8_t *out);
+typeof(__real_disk_read) __wrap_disk_read, __real_disk_read_direct, __wrap_disk_read_direct;
+
+int __wrap_disk_read(int fd, uint64_t offset, size_t len, uint8_t *out)
+{
+    return fails(fd, offset, len) ? EIO : __real_disk_read(fd, offset, len, out);
+}
+
+int __wrap_disk_read_direct(int fd, uint64_t offset, size_t len, uint8_t *out)
+{
+    return fails(fd, offset, len) ? EIO : __real_disk_read_direct(fd, offset, len, out);
+}
+/* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
+
+static void list_tables(const struct run *r)
+{
+    SCOPED_ARENA(a);
+    glob_t found = {0};
+    struct stat info;
+    (void)glob(arena_printf(a, "%s/state/*.ldb", r->dir), 0, NULL, &found);
+    for (size_t i = 0; i < found.gl_pathc && i < sizeof(outage.inodes) / sizeof(ino_t); i++) {
+        outage.inodes[i] = stat(found.gl_pathv[i], &info) == 0 ? info.st_ino : 0;
+        outage.count++;
+    }
+    globfree(&found);
+}
+
+static void delete_some(struct run *r, unsigned from, unsigned to)
+{
+    struct store_batch *b = store_batch_create(r->store);
+    for (unsigned i = from; i < to; i += 2) {
+        r->after[r->step].value[i] = 0;
+        store_batch_delete(b, KEY(i));
+    }
+    require(r, store_write(r->store, b, r->is_synced));
+    store_batch_destroy(b);
+}
+
+/* If all reads fail, no compaction can end, so nothing waits for one. Otherwise a deleted range forces them. */
+static void pass_outage(struct run *r, unsigned from, unsigned to)
+{
+    wake_reader(r);
+    require(r, store_flush(r->store));
+    require(r, store_reclaim(r->store));
+    r->has_had_outage = true;
+    list_tables(r);
+    bool is_total = r->is_synced || rng_below(&r->rng, 3) == 0;
+    outage.is_total = is_total;
+    struct store_scrub pass = {0};
+    status_free(store_scrub_logs(r->store));
+    status_free(store_scrub_tables(r->store, &pass, SIZE_MAX));
+    delete_some(r, from, to);
+    require(r, store_flush(r->store));
+    if (!is_total) {
+        r->patched_key = to - 1;
+        delete_range(r, to - 1, to);
+        require(r, store_sync_patches(r->store));
+        require(r, store_reclaim(r->store));
+    }
+    store_compact(r->store, KEY(0), KEY(KEYS));
+    outage.is_total = false;
+    outage.count = 0;
+    require(r, store_sync_patches(r->store));
+    require(r, store_reclaim(r->store));
+    if (damage_first_loss() != NULL) {
+        require(r, status_new(CORRUPT, "\"%s\" counts as lost", damage_first_loss()));
+    }
+}
+
 static void take_step(struct run *r)
 {
     unsigned from = (unsigned)rng_below(&r->rng, KEYS / 2);
@@ -285,6 +385,10 @@ static void take_step(struct run *r)
     uint64_t draw = rng_below(&r->rng, 24);
     if (!r->is_mirrored && rng_below(&r->rng, STEPS) == 0) {
         begin_mirror(r);
+    }
+    if (r->step == STEPS / 2 && (r->is_mirrored || !r->is_synced) && r->round == 0) {
+        pass_outage(r, from, to);
+        return;
     }
     /* A synced store neither deletes ranges nor ingests tables. */
     if (draw < 6 || (r->is_synced && (draw < 12 || (draw >= 15 && draw < 17)))) {
@@ -329,6 +433,11 @@ static struct model recover(struct run *r, const struct image *image, unsigned l
     r->dir = image->path;
     r->step = image->step;
     open_store(r, true);
+    /* A patch that was not synced has its hole again. Here it is a deletion, which the Raft log would repeat. */
+    if (image->step >= STEPS / 2 && r->round == 0 &&
+        store_has_hole(r->store, KEY(r->patched_key), KEY(r->patched_key + 1))) {
+        require(r, store_delete_range(r->store, KEY(r->patched_key), KEY(r->patched_key + 1)));
+    }
     if (image->tables != 0) {
         require(r, store_ingest(r->store, STAGE, image->tables));
     }

@@ -20,6 +20,9 @@
     X(INSTALL_DROPS_ENTRIES, "a replica that lacks its state loses the entries behind a snapshot") \
     X(PATCH_FROM_BEHIND, "a patch comes from a replica that has applied less")                     \
     X(PATCH_DROPS_WRITES, "a patch undoes the entries that were applied during its transfer")      \
+    X(HOLE_NOT_READ_AGAIN, "a block is never read again after a failed read")                      \
+    X(HOLE_LOSES_DELETIONS, "a compaction drops the deletions above a block that it lacks")        \
+    X(REGAIN_SKIPS_ENTRIES, "a replica whose records are back misses the entries since")           \
     X(STATE_AGE_UNCHECKED, "a start uses a state store that lacks a flush")                        \
     X(REJOIN_NO_FENCE, "a node that has rejoined takes its former replica ids again")              \
     X(TXN_SKIP_VALIDATE, "commit does not validate read spans")                                    \

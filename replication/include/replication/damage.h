@@ -5,6 +5,7 @@
  * with a hole in those, or in its applied index, *lacks its state*. It goes on voting and appending, but
  * applies nothing, takes no checkpoint and never becomes a ready leader. It asks its leader for a snapshot,
  * and keeps the entries behind that. The only voter of a group goes on with what it has in memory instead.
+ * If the store can read the records again, the replica loads them, and applies what it has passed over.
  *
  * A hole in any other range is the state machine's to patch. The host closes the holes in keys that belong
  * to no replica, and makes all patches durable.

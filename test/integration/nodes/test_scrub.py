@@ -4,12 +4,17 @@ import json
 import os
 import pathlib
 import signal
+import subprocess
 import sys
 from unittest import mock
 
+import psycopg2
+
+import verdict
 from cluster import Cluster, query
 from server import Server, await_that, expect, expect_text, metric
-from servers import Servers
+from servers import BIN, Servers
+from slow_disk import SlowDisk
 from waiting import Failed
 from nodes.test_damage import CONFIGURATION, LOG_BLOCK, Damage, Site, admin, inflict
 from nodes.test_rescue import run
@@ -166,6 +171,61 @@ def local_damage_after_repairs(stack):
         expect_text(c.cli("local", "damage", "2", "--dir", c.dir).stdout, "now has a flipped bit")
 
 
+def pass_outages(stack, count):
+    """All reads fail on all nodes: first during a scrub, and then during a start. No byte changes."""
+    c = stack.enter_context(Servers(count, {"storage.replica_check_interval": "0s"}, start=False))
+    disks = [stack.enter_context(SlowDisk(server.data)) for server in c.values()]
+    for server, disk in zip(c.values(), disks):
+        server.environment.update(disk.environment)
+    c.start(*c)
+    load(c.connect(1), 300)
+    await_that(lambda: c.sherd("check --replicas")[0] == 0, "the nodes reach each other")
+
+    def fail_reads(is_on):
+        verdict.note_fault()
+        for each in disks:
+            each.set(fails_reads=is_on)
+
+    def log_of(server):
+        return pathlib.Path(server.dir, "log", "error.log").read_text()
+
+    def all_say(text):
+        return all(text in log_of(server) for server in c.values())
+
+    def await_service():
+        await_that(lambda: query(c.connect(1), "SET statement_timeout = '2s'; UPDATE t SET id = id WHERE id = 1; "
+                                 "SELECT count(v) FROM t") == [(300,)], "all rows are back", tolerate=psycopg2.Error, interval=0.2)
+        await_that(lambda: c.sherd("check --replicas")[0] == 0 == c.sherd("status --check")[0], "nothing is damaged", interval=0.2)
+        expect(not any("rejoins" in log_of(s) or "set aside" in log_of(s) for s in c.values()), "a node has given up its files")
+
+    for server in c.values():
+        admin(server, "Flush")
+    fail_reads(1)
+    scrub = subprocess.Popen([f"{BIN}/sherd", "check", "--replicas", "-p", str(c[1].ports["grpc"])], stdout=subprocess.DEVNULL,
+                             stderr=subprocess.DEVNULL)
+    stack.callback(lambda: (scrub.kill(), scrub.wait()))
+    await_that(lambda: all_say('.ldb" is damaged: Input/output error'), "the scrub fails")
+    if count > 1:
+        await_that(lambda: all_say("own records are damaged"), "no replica has its state")
+    fail_reads(0)
+    await_service()
+    c.kill(*c)
+    fail_reads(1)
+    for server in c.values():
+        server.spawn()
+    await_that(lambda: all_say("starts when its disk answers"), "the starts wait")
+    fail_reads(0)
+    await_service()
+
+
+def failed_reads_pass_on_one_node(stack):
+    pass_outages(stack, 1)
+
+
+def failed_reads_pass_on_all_nodes(stack):
+    pass_outages(stack, 3)
+
+
 def local_damage_of_the_only_copy(stack):
     c = stack.enter_context(Cluster(nodes=1))
     r = c.cli("local", "damage", "1", "--dir", c.dir, check=False)
@@ -175,4 +235,5 @@ def local_damage_of_the_only_copy(stack):
 if __name__ == "__main__":
     sys.exit(run((restarts_do_not_begin_anew, a_failing_disk_does_not_lead, files_that_cannot_be_read_fail_the_status,
                   no_node_is_removed_while_another_has_damage, a_misplaced_block_of_whole_records_is_repaired,
-                  a_lost_header_is_not_encrypted_anew, local_damage, local_damage_after_repairs, local_damage_of_the_only_copy)))
+                  a_lost_header_is_not_encrypted_anew, failed_reads_pass_on_one_node, failed_reads_pass_on_all_nodes,
+                  local_damage, local_damage_after_repairs, local_damage_of_the_only_copy)))

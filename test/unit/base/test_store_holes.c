@@ -64,12 +64,13 @@ static struct {
     atomic_int failures; /* that are left */
     int fd;              /* It keeps the inode from being used again. */
 } bad = {.fd = -1};
+static atomic_bool is_outage; /* All reads fail. */
 
 static bool fails(int fd, uint64_t offset, size_t len)
 {
     struct stat info;
-    return bad.failures > 0 && offset <= bad.offset && bad.offset < offset + len &&
-           fstat(fd, &info) == 0 && info.st_ino == bad.inode && bad.failures-- > 0;
+    return is_outage || (bad.failures > 0 && offset <= bad.offset && bad.offset < offset + len &&
+                         fstat(fd, &info) == 0 && info.st_ino == bad.inode && bad.failures-- > 0);
 }
 
 /* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp): the linker's names. */
@@ -244,6 +245,7 @@ static int set_up(void **state)
 static int tear_down(void **state)
 {
     (void)state;
+    is_outage = false;
     close_store();
     mem_disk_destroy(w.disk);
     w.disk = NULL;
@@ -637,6 +639,47 @@ static void a_read_is_tried_twice(void **state)
     heal();
 }
 
+/* A flush goes on meanwhile, and a compaction waits. */
+static void an_outage_ends_by_itself(void **state)
+{
+    (void)state;
+    const char *table = fill();
+    is_outage = true;
+    assert_false(scan(&w.now, 0, KEYS, true));
+    scrub(SIZE_MAX);
+    write_keys(0, KEYS, 3, 2);
+    store_compact(w.store, (struct slice){0}, (struct slice){0});
+    assert_true(store_awaits_reads(w.store) && size_of(table) > 0);
+    is_outage = false;
+    assert_null(store_reclaim(w.store));
+    assert_true(store_recoveries(w.store) > 0);
+    expect_healthy();
+}
+
+/* Deletions before and after the loss must outlive the compactions, and so must a deleted range. */
+static void a_compacted_block_comes_back(void **state)
+{
+    for (int restarts = 0; restarts < 2; restarts++) {
+        tear_down(state);
+        set_up(state);
+        const char *table = fill();
+        write_keys(0, KEYS, 5, 1);
+        flip(table, MIDDLE);
+        store_compact(w.store, (struct slice){0}, (struct slice){0});
+        write_keys(1, KEYS, 5, 2);
+        delete_keys(KEYS / 2, KEYS / 2 + 3);
+        assert_null(store_sync_patches(w.store));
+        store_compact(w.store, (struct slice){0}, (struct slice){0});
+        assert_true(size_of(table) == 0 && count_holes() > 0);
+        if (restarts > 0) {
+            reopen();
+        }
+        flip(arena_printf(w.arena, "%s/damaged%s", w.dir, strrchr(table, '/')), MIDDLE);
+        assert_null(store_reclaim(w.store));
+        expect_healthy();
+    }
+}
+
 static void a_bad_filter_needs_no_hole(void **state)
 {
     (void)state;
@@ -971,6 +1014,8 @@ int main(void)
         CASE(a_start_leaves_room_for_a_good_copy),
         CASE(an_unsynced_patch_brings_its_hole_back),
         CASE(a_read_is_tried_twice),
+        CASE(an_outage_ends_by_itself),
+        CASE(a_compacted_block_comes_back),
         CASE(a_bad_filter_needs_no_hole),
         CASE(an_index_in_memory_saves_its_file),
         CASE(a_missing_table_is_a_hole_only_with_peers),

@@ -1,6 +1,7 @@
 /*
  * A *hole* is a key range of a state store whose content cannot be trusted, because a table file with
  * keys of that range is damaged. A *patch* replaces the content of such a range, and so closes the hole.
+ * The store reads the file again and again, and closes the hole by itself when the bytes are back.
  *
  * Invariants
  *  1 No read returns or skips a key in a hole. It fails instead, with an error for store_is_hole_error().
@@ -31,6 +32,13 @@ bool store_is_hole_error(const struct status *st);
 bool store_has_hole(struct store *s, struct slice start, struct slice end);
 /* The open holes, in the order of their keys. They do not overlap. */
 size_t store_holes(struct store *s, struct arena *a, struct store_hole **out);
+
+/* It rises whenever the store has closed holes because their bytes are back. */
+uint64_t store_recoveries(struct store *s);
+/* Whether reads have failed lately, so that the store avoids rewriting files unless somebody waits for that. */
+bool store_awaits_reads(struct store *s);
+/* For a salvage. Also fills holes from the files that release 1.0.0-rc.1 has compacted, which may bring deleted keys back. */
+struct status *store_fill_holes_at_risk(struct store *s) STATUS_MUST_CHECK;
 
 /* Replaces all keys of the range by the effect of the batch, which may change keys outside of it too.
  * No reader sees a state in between. It does not block longer than an unsynced write. The range can be

@@ -5,7 +5,8 @@
 #include "base/store.h"
 
 /* Returns the error with which store_leveldb_open() would refuse these files. The blocks of tables
- * are not read. `out_flush_number` may be NULL, and gets UINT64_MAX if another process has the store open. */
+ * are not read, except those of a synced store with a mirror under disk_bypass_cache().
+ * A verdict that rests on a failed read is an IO error, and never CORRUPT. `out_flush_number` may be NULL, and gets UINT64_MAX if another process has the store open. */
 struct status *store_inspect(const char *path, const struct store_options *options,
                              uint64_t *out_flush_number) STATUS_MUST_CHECK;
 

@@ -14,5 +14,9 @@ uint64_t mem_disk_flush_number(struct mem_disk *disk, const char *name);
 /* Each key of the range vanishes or gets a wrong value, and the range durably becomes a hole
  * (base/store/holes.h). It does nothing unless the store allows holes. */
 void store_mem_damage(struct store *s, struct slice start, struct slice end);
+/* The range becomes a hole, as after failed reads, but its keys stay as they are. */
+void store_mem_fail_reads(struct store *s, struct slice start, struct slice end);
+/* Closes all such holes, as reading their blocks again would. */
+void store_mem_read_again(struct store *s);
 
 #endif
