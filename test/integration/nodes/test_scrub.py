@@ -226,6 +226,24 @@ def failed_reads_pass_on_all_nodes(stack):
     pass_outages(stack, 3)
 
 
+def a_rejoin_ends_when_the_log_is_back(stack):
+    """The node has no majority to ask, so it waits with its files unchanged."""
+    c = stack.enter_context(Servers(3))
+    await_that(lambda: c.sherd("check --replicas")[0] == 0, "the nodes reach each other")
+    c.kill(*c)
+    folders = [pathlib.Path(c[1].data, name) for name in ("raft", "mirror/raft")]
+    for number, folder in enumerate(folders):
+        folder.rename(f"{c[1].dir}/away-{number}")
+    c[1].spawn()
+    await_that(lambda: "rejoins its cluster" in c[1].text(), "the node waits for a rejoin")
+    for number, folder in reversed([*enumerate(folders)]):
+        os.rename(f"{c[1].dir}/away-{number}", folder)
+    await_that(lambda: "starts without a rejoin" in c[1].text(), "the node reads its log again")
+    c.start(2, 3)
+    c.await_ready(1)
+    expect(not os.path.exists(f"{c[1].data}/set-aside"), "the node has set its stores aside")
+
+
 def local_damage_of_the_only_copy(stack):
     c = stack.enter_context(Cluster(nodes=1))
     r = c.cli("local", "damage", "1", "--dir", c.dir, check=False)
@@ -236,4 +254,4 @@ if __name__ == "__main__":
     sys.exit(run((restarts_do_not_begin_anew, a_failing_disk_does_not_lead, files_that_cannot_be_read_fail_the_status,
                   no_node_is_removed_while_another_has_damage, a_misplaced_block_of_whole_records_is_repaired,
                   a_lost_header_is_not_encrypted_anew, failed_reads_pass_on_one_node, failed_reads_pass_on_all_nodes,
-                  local_damage, local_damage_after_repairs, local_damage_of_the_only_copy)))
+                  a_rejoin_ends_when_the_log_is_back, local_damage, local_damage_after_repairs, local_damage_of_the_only_copy)))
