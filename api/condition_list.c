@@ -442,6 +442,13 @@ const struct condition conditions[CONDITION_COUNT] = {
                   "send SIGHUP.",
         .page = "operating/audit.md#overload-and-crashes",
         .pages = true, .delay = "1m"},
+    [CONDITION_LOGIN_PROVIDER_FAILING] = {
+        .name = "LoginProviderFailing", .severity = SEVERITY(WARNING), .source = CONDITION_OF_NODE,
+        .counted = "login rules whose directory or issuer cannot be used",
+        .remedy = "Bring the directory or the issuer back, or correct the rule. The node's log and \"sherd login test\" tell "
+                  "the reason.",
+        .page = "operating/logins.md#finding-out-why-a-login-fails",
+        .delay = "1m"},
     [CONDITION_CLOCK_OFF] = {
         .name = "ClockOff", .severity = SEVERITY(WARNING), .source = CONDITION_OF_NODE,
         .counted = "nodes whose clock is more than five seconds from the cluster's time",
@@ -454,13 +461,6 @@ const struct condition conditions[CONDITION_COUNT] = {
         .remedy = "If the clocks are wrong, correct them within ten minutes. If they are right, expiry resumes by "
                   "itself, or at once after \"sherd clock confirm\".",
         .page = "operating/production.md#clocks"},
-    [CONDITION_LOGIN_PROVIDER_FAILING] = {
-        .name = "LoginProviderFailing", .severity = SEVERITY(WARNING), .source = CONDITION_OF_NODE,
-        .counted = "login rules whose directory or issuer cannot be used",
-        .remedy = "Bring the directory or the issuer back, or correct the rule. The node's log and \"sherd login test\" tell "
-                  "the reason.",
-        .page = "operating/logins.md#finding-out-why-a-login-fails",
-        .delay = "1m"},
     [CONDITION_CLOCK_LAGS] = {
         .name = "ClockLags", .severity = SEVERITY(WARNING), .source = CONDITION_OF_NODE,
         .counted = "nodes whose clock has lost time",

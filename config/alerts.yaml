@@ -377,6 +377,16 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Login rules whose directory or issuer cannot be used: {{ $labels.instance }}. Bring the directory or the issuer back, or correct the rule. The node's log and \"sherd login test\" tell the reason. See docs/operating/logins.md#finding-out-why-a-login-fails."
+      - alert: SherdClockOff
+        expr: max without (name) (sherd_condition{name="ClockOff"}) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "Nodes whose clock is more than five seconds from the cluster's time: {{ $labels.instance }}. Correct that machine's clock. The node uses the cluster's time meanwhile. If you have set all clocks back on purpose, wait ten minutes or run \"sherd clock confirm\". See docs/operating/production.md#clocks."
+      - alert: SherdClockJumped
+        expr: max by (job) (sherd_condition{name="ClockJumped"}) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "Jumps of the time that hold up expiry: {{ $value }}. If the clocks are wrong, correct them within ten minutes. If they are right, expiry resumes by itself, or at once after \"sherd clock confirm\". See docs/operating/production.md#clocks."
       - alert: SherdClockLags
         expr: max without (name) (sherd_condition{name="ClockLags"}) > 0
         labels: {severity: warning}
