@@ -38,7 +38,7 @@ static void lose_state(struct group *g)
 {
     LOGW("raft",
          "group %" PRIu64 ": this replica's own records are damaged, so it waits for a snapshot, "
-                          "or until they can be read",
+         "or until they can be read",
          g->id);
     g->fsm->lacks_state = true;
     g->damage.session = loop_random(g->host->loop) | SESSION_OWN_BITS;

@@ -33,7 +33,7 @@ namespace leveldb
 using Guard = std::lock_guard<std::mutex>;
 static constexpr char KEPT_FOLDER[] = "/damaged";
 /* Compactions wait so long after a failed read, unless level 0 has so many files. */
-static constexpr uint64_t PATIENCE_MS = 5 * 60000;
+static constexpr uint64_t PATIENCE_MS = 300000;
 static constexpr int PATIENCE_FILES = 24;
 
 /* A status has its kind and perhaps a path before that. */

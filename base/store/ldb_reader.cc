@@ -164,7 +164,7 @@ struct TableFile {
     ldb_cache *cache = nullptr;
     ldb_shape *shape = nullptr;
     uint64_t data_end = 0;
-    double expansion = 1; /* as in store_file */
+    double expansion = 1;  /* as in store_file */
     bool is_blank = false; /* The whole file was lost when it was opened. */
     BlockRef index;
     std::vector<ldb_block *> slots;

@@ -93,8 +93,8 @@ struct store_mirror {
     pthread_cond_t changed;
     struct expected newest[LOG_KINDS];
     uint64_t previous_log;
-    uint64_t current;     /* the manifest that CURRENT names; 0 while that changes */
-    uint64_t sync_due_ms; /* 0: the copies are synced */
+    uint64_t current;       /* the manifest that CURRENT names; 0 while that changes */
+    uint64_t sync_due_ms;   /* 0: the copies are synced */
     uint64_t repair_due_ms; /* 0: no table is suspect */
     bool is_ending;
     pthread_t thread;
