@@ -120,7 +120,8 @@ static struct text key_of(int i)
 static struct text value_of(int i, uint32_t version)
 {
     struct text t;
-    (void)snprintf(t.bytes, sizeof(t.bytes), "%05d%0*u", i, VALUE_BYTES - 5, version);
+    (void)snprintf(t.bytes, sizeof(t.bytes), "%05u%0*u", (unsigned)i % 100000, VALUE_BYTES - 5,
+                   version);
     return t;
 }
 #define VALUE(i, version) slice_str(value_of(i, version).bytes)
