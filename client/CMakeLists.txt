@@ -36,7 +36,7 @@ sherd_executable(sherd
   SOURCES cli/sql_buffer.c cli/sql_complete.c cli/sql_connect.c cli/sql_output.c cli/sql_variables.c
           cli/main.c cli/sql.c cli/sql_commands.c cli/sql_copy.c cli/split.c cli/table.c cli/password.c cli/status.c
           cli/check_replicas.c cli/cert.c cli/check.c cli/audit.c cli/local/local.c cli/login.c
-          cli/clock.c cli/node.c cli/shard.c cli/rescue.c cli/backup.c cli/standby.c cli/upgrade.c
+          cli/admin/clock.c cli/admin/node.c cli/admin/shard.c cli/admin/rescue.c cli/backup.c cli/standby.c cli/admin/upgrade.c
   LINK sherd::client sherd::archive sherd::api sherd::base PkgConfig::EDIT)
 target_include_directories(sherd PRIVATE ${CMAKE_CURRENT_SOURCE_DIR}/cli)
 sherd_link_in(sherd)

@@ -11,9 +11,9 @@ sherd_add_test(raft_sim COMMAND raft_sim --seed 1 --seeds 100 NEEDS raft_sim TIM
 sherd_add_test(raft_sim_checked COMMAND raft_sim --seed 1000001 --seeds 60 NEEDS raft_sim TIMEOUT 600 LABELS sim)
 
 # Whole clusters: metadata, shards and routers of every node on simulated loops, disks, network.
-file(GLOB workloads CONFIGURE_DEPENDS workloads/*.c standby/*.c)
+file(GLOB workloads CONFIGURE_DEPENDS faults/*.c workloads/*.c standby/*.c)
 sherd_executable(sherd_sim
-  SOURCES main.c atlas.c lost_disk.c child.c sherd_sim.c rows.c cluster.c cluster_loops.c client.c nemesis.c wrong_clocks.c replicas.c rescue.c history.c observer.c
+  SOURCES main.c child.c sherd_sim.c rows.c cluster.c cluster_loops.c client.c nemesis.c replicas.c rescue.c history.c observer.c
           index_check.c branch_model.c branch_history.c cache_check.c partial.c progress.c ${workloads} ../lib/sim_net.c ../lib/sim_rpc.c ../lib/sim_tcp.c
           ../lib/sim_tcp_links.c ../lib/sim_streams.c
   LINK sherd_node_loops sherd_router sherd_shard sherd_metadata sherd_replication sherd_sql sherd_api sherd_base PkgConfig::RAFT)

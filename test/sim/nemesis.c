@@ -10,10 +10,10 @@
 #include "base/audit.h"
 #include "base/mem.h"
 #include "base/scoped.h"
+#include "faults/wrong_clocks.h"
 #include "metadata/catalog.h"
 #include "sql/codec.h"
 #include "workload.h"
-#include "wrong_clocks.h"
 
 #include <stdio.h>
 

@@ -190,7 +190,14 @@ static void open_store(void)
         assert_null(store_mem_open(w.disk, "state", &w.store));
         store_allow_holes(w.store);
     } else {
-        assert_null(store_leveldb_open(w.dir, &w.options, &w.store));
+        struct status *st = store_leveldb_open(w.dir, &w.options, &w.store);
+        if (status_is(st, STATUS_IO) && bad.failures > 0) {
+            /* The sector may have records of range deletions, and a server's start waits for those. */
+            status_free(st);
+            bad.failures = 0;
+            st = store_leveldb_open(w.dir, &w.options, &w.store);
+        }
+        assert_string_equal(st != NULL ? st->message : "", "");
     }
     store_set_whole_files_bytes(w.store, 64 << 10);
     store_set_sizes(w.store, &(struct store_sizes){.file_divisor = 64, .plain_bytes = 100 << 10});
