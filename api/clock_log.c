@@ -81,20 +81,24 @@ struct clock_step clock_log_last(struct slice log)
     return step_before(log, step_count(log));
 }
 
-/* A full log forgets all that precedes its second step. If the lead was always 0 until then, the times
- * of those timestamps are still right. */
+/* One step in place of the first two. The period between them loses its times, but still counts for ages. */
+static struct clock_step merge_first_steps(struct slice log)
+{
+    struct clock_step first = step_at(log, 0), s = step_at(log, 1);
+    s.confirmed_ms += first.confirmed_ms + (s.from > first.to ? tso_wall_ms(s.from - first.to) : 0);
+    s.from = first.from;
+    s.kind = first.kind == STEP_FROM_UNKNOWN || s.kind == STEP_FROM_UNKNOWN ? STEP_FROM_UNKNOWN
+                                                                            : STEP_OF_CLOCKS;
+    return s;
+}
+
 void clock_log_put(struct buf *out, struct slice log, struct clock_doubt doubt,
                    const struct clock_step *step)
 {
     size_t count = step_count(log), first = step != nullptr && count >= STEPS_MAX;
     put_doubt(out, doubt);
     for (size_t i = first; i < count; i++) {
-        struct clock_step s = step_at(log, i);
-        if (first == 1 && i == 1 && step_at(log, 0).lead_ms != 0) {
-            s.kind = STEP_FROM_UNKNOWN;
-            s.from = 0;
-        }
-        put_step(out, s);
+        put_step(out, first == 1 && i == 1 ? merge_first_steps(log) : step_at(log, i));
     }
     if (step != nullptr) {
         put_step(out, *step);
@@ -252,6 +256,12 @@ struct status *clock_log_timestamp(struct slice log, int64_t time_ms, uint64_t *
                            "Give a timestamp instead: %" PRIu64
                            " for the first occurrence, or %" PRIu64 " for the last.",
                            m.first, m.last);
+    }
+    if (m.is_unknown) {
+        return status_hint(st,
+                           "Give a timestamp of sherd_snapshot() or of a backup instead. %" PRIu64
+                           " is that time only if you know that the clock jumped later.",
+                           m.skipped);
     }
     return status_hint(st,
                        "Give a timestamp instead. %" PRIu64

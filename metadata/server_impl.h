@@ -226,7 +226,7 @@ struct status *meta_handle_watch(struct fiber *f, struct rpc_context *ctx, const
 void meta_oracle_init(struct meta_server *s);
 void meta_oracle_lead(struct meta_server *s); /* became ready */
 void meta_oracle_open(struct meta_server *s); /* knows the time: asks for the first window */
-static inline int64_t meta_oracle_now_ms(struct meta_server *s)
+static inline int64_t meta_oracle_now_ms(const struct meta_server *s)
 {
     return tso_now_ms(&s->tso, loop_clock_ns(s->loop));
 }

@@ -93,7 +93,7 @@ struct heritage {
     struct router_shared *shared;
     struct admission *admission;
     int64_t started_us, usage_since_us;
-    uint64_t lease_until_ns, lease_revision;
+    uint64_t started_ns, lease_until_ns, lease_revision;
     int run_keys;
 };
 
@@ -104,6 +104,7 @@ static struct status *bequeath(struct fiber *f, void *arg)
     *(struct heritage *)arg = (struct heritage){.shared = router_shared_ref(first->shared),
                                                 .admission = first->admission,
                                                 .started_us = first->started_us,
+                                                .started_ns = first->started_ns,
                                                 .usage_since_us = usage_since_us(first->usage),
                                                 .lease_until_ns = first->lease_until_ns,
                                                 .lease_revision = first->lease_revision,
@@ -116,6 +117,7 @@ static void inherit(struct router *r, const struct heritage *h)
     r->shared = h->shared;
     r->admission = admission_create(r->loop, h->admission);
     r->started_us = h->started_us;
+    r->started_ns = h->started_ns;
     r->usage = usage_create(h->usage_since_us);
     r->lease_until_ns = h->lease_until_ns;
     r->lease_revision = h->lease_revision;
@@ -127,6 +129,7 @@ static void begin_first(struct router *r)
     r->shared = router_shared_create();
     r->admission = admission_create(r->loop, NULL);
     r->started_us = loop_wall_us(r->loop);
+    r->started_ns = loop_clock_ns(r->loop);
     r->usage = usage_create(r->started_us);
     router_take_password(r, r->config);
 }

@@ -37,7 +37,8 @@ struct router {
     uint64_t rights_until_ns; /* the catalog's privileges are good until then (identity.c) */
     uint64_t node_id;
     uint64_t incarnation;
-    int64_t started_us; /* by the wall clock */
+    int64_t started_us;  /* by the wall clock */
+    uint64_t started_ns; /* by the monotonic one */
     int session_count;  /* of this loop */
     struct list sessions; /* struct session.link */
     struct list runs; /* struct txn_runs.link: txn/runs.h */

@@ -321,13 +321,35 @@ struct status *backups_clock_log(struct fiber *f, struct place *p, const struct 
     return nullptr;
 }
 
-static struct status *resolve_time(struct slice log, struct moment *at)
+/* An earlier release has no clock log. If its backups end in the future, its clock has jumped at some time after
+ * the last one that does not. */
+static struct status *need_time_before_jump(const struct backups *l, struct slice log,
+                                            const struct moment *at)
+{
+    uint64_t future = tso_of_wall(at->now_ms) + (10 * CLOCK_LEAD_TS);
+    int n = l->n;
+    while (n > 0 && l->v[n - 1].to > future) {
+        n--;
+    }
+    if (log.len > 0 || n == l->n || (n > 0 && at->first <= l->v[n - 1].to)) {
+        return nullptr;
+    }
+    SCOPED_ARENA(a);
+    return status_hint(
+        status_sql(INVALID, "55000",
+                   "the time %s is ambiguous: later backups have times in the future",
+                   time_text(a, at->time_ms)),
+        "Give a timestamp of sherd_snapshot() or of a backup instead.");
+}
+
+static struct status *resolve_time(const struct backups *l, struct slice log, struct moment *at)
 {
     if (at->is_time && at->is_rescue) {
         at->first = clock_log_latest(log, at->time_ms);
     } else if (at->is_time) {
         TRY(clock_log_timestamp(log, at->time_ms, &at->first));
         at->last = at->first | (tso_of_wall(1) - 1);
+        TRY(need_time_before_jump(l, log, at));
     }
     return nullptr;
 }
@@ -420,7 +442,7 @@ struct status *chain_find(struct fiber *f, struct place *p, const char *label, s
     struct slice log = {};
     if (at.last != UINT64_MAX) {
         TRY(backups_clock_log(f, p, &l, scratch, &log));
-        TRY(resolve_time(log, &at));
+        TRY(resolve_time(&l, log, &at));
     }
     if (at.is_rescue) {
         TRY(choose_before_rescue(f, p, &l, log, label, at.first, out));

@@ -299,7 +299,7 @@ static bool read_moment(const char *text, struct moment *out)
     }
     at = at != NULL && *at != '\0' ? strptime(at, "%z", &tm) : at;
     ms -= tm.tm_gmtoff * 1000;
-    *out = MOMENT_AT(ms + timegm(&tm) * 1000);
+    *out = MOMENT_AT(ms + timegm(&tm) * 1000, (int64_t)time(NULL) * 1000);
     return at != NULL && *at == '\0';
 }
 

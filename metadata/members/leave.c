@@ -29,7 +29,7 @@
 
 static bool is_paused(const struct meta_server *s, const Sherd__V1__NodeDesc *n)
 {
-    return n->paused_until_ms != 0 && loop_wall_ms(s->loop) < (int64_t)n->paused_until_ms;
+    return n->paused_until_ms != 0 && meta_oracle_now_ms(s) < (int64_t)n->paused_until_ms;
 }
 
 bool meta_node_drains(const struct meta_server *s, const Sherd__V1__NodeDesc *n)
@@ -251,7 +251,7 @@ static struct status *decide(struct meta_server *s, const struct sched_view *v,
         if (!q->force && meta_node_silent_ms(s, q->node_id) < META_HEARD_MS) {
             TRY(check_drain(s, v, q->node_id));
         }
-        n->paused_until_ms = (uint64_t)loop_wall_ms(s->loop) + q->pause_ms;
+        n->paused_until_ms = (uint64_t)meta_oracle_now_ms(s) + q->pause_ms;
         return NULL;
     case ACTION(REMOVE):
         TRY(check_removal(s, v, n, q->successor));

@@ -225,7 +225,8 @@ static struct status *check_beginning(const struct rejoin_request *q, const stru
                            "Put intact files back. If they are lost, see \"sherd help rescue\".");
     }
     if (!q->is_forced && x->record.fenced_ms != 0 &&
-        q->wall_ms < x->record.fenced_ms + REJOIN_INTERVAL_MS) {
+        q->wall_ms < x->record.fenced_ms + REJOIN_INTERVAL_MS &&
+        x->record.fenced_ms < q->wall_ms + REJOIN_INTERVAL_MS) {
         return status_hint(status_new(INVALID,
                                       "node %" PRIu64 " has already lost data within the last day",
                                       q->node_id),

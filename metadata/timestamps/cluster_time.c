@@ -101,6 +101,35 @@ uint64_t meta_aged(struct meta_client *c, uint64_t age_ms)
     return clock_log_last(log).to >= last_step ? clock_log_aged(log, now_ts, age_ms) : 0;
 }
 
+/* The operator can vouch only for the clock that they see. It shows either the cluster's time, or an earlier
+ * one that the leader holds off. Confirming that one must not count the steps ahead. */
+static struct status *write_confirmed(struct meta_client *c, struct slice log, uint64_t now_ts,
+                                      struct buf *out)
+{
+    struct clock_news news;
+    struct clock_doubt doubt = clock_log_doubt(log);
+    bool is_current = cluster_clock_get(c->loop, &news) && news.is_agreed &&
+                      news.last_step == clock_log_last(log).to;
+    int64_t behind_us = news.offset_us - loop_host_offset_us(c->loop);
+    if (is_current && llabs(behind_us) < CLOCK_TOLERANCE_US) {
+        clock_log_confirm(out, log, now_ts);
+        return nullptr;
+    }
+    if (is_current && doubt.settles_at <= now_ts &&
+        llabs(behind_us - news.doubt_us) < 2 * CLOCK_TOLERANCE_US) {
+        clock_log_put(out, log, (struct clock_doubt){.confirmed_at = now_ts}, nullptr);
+        return nullptr;
+    }
+    SCOPED_ARENA(a);
+    return status_hint(
+        status_sql(
+            INVALID, "55000",
+            "nothing was confirmed: the clock of this node shows %s, but the cluster's time is %s",
+            time_text(a, loop_host_wall_us(c->loop) / 1000), time_text(a, loop_wall_ms(c->loop))),
+        "If you have just set the clocks, repeat the command in a few seconds. Otherwise see "
+        "\"sherd status\", and correct the clocks that are wrong.");
+}
+
 static struct status *confirm_once(struct fiber *f, struct meta_client *c)
 {
     SCOPED_BUF(confirmed);
@@ -112,7 +141,7 @@ static struct status *confirm_once(struct fiber *f, struct meta_client *c)
     TRY(meta_refresh(f, c));
     TRY(meta_timestamp(f, c, &now_ts));
     (void)meta_get(c, slice_str(META_KEY_CLOCK), &log, &compare.mod_revision);
-    clock_log_confirm(&confirmed, log, now_ts);
+    TRY(write_confirmed(c, log, now_ts, &confirmed));
     compare.key = put.key = pb_bytes(slice_str(META_KEY_CLOCK));
     put.value = pb_bytes(buf_slice(&confirmed));
     txn.compares = &compares;

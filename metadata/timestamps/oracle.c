@@ -53,7 +53,7 @@ static void tso_extend(struct meta_server *s, uint64_t count)
     }
     struct meta_batch b;
     struct buf data = {0};
-    s->tso_proposed = tso_next_limit(&s->tso, meta_oracle_now_ms(s), count);
+    s->tso_proposed = timekeeper_limit(tso_next_limit(&s->tso, meta_oracle_now_ms(s), count));
     meta_batch_init(&b, &s->fsm);
     b.tso_limit = s->tso_proposed;
     meta_batch_encode(&b, &data);

@@ -79,6 +79,12 @@ static int64_t witnessed_us(struct meta_server *s)
     return us_of(s->time.witnessed_ts) - lead_us(s) - (doubt_of(s).ms * MS_US);
 }
 
+/* How far the monotonic clock has gone since the last agreement. */
+static int64_t unwitnessed_us(struct meta_server *s)
+{
+    return time_us(s) + lead_us(s) - us_of(s->time.witnessed_ts);
+}
+
 static int64_t settling_us(int64_t step_us)
 {
     return step_us < SETTLING_US ? step_us : SETTLING_US;
@@ -102,14 +108,15 @@ static struct status *put_step(struct meta_batch *b, void *ctx)
     }
     int64_t new_us = monotonic_us(s) + x->offset_us;
     uint64_t now_ts = ts_of(time_us(s) + lead_us(s)), present = max_u64(s->tso.last + 1, now_ts);
-    bool is_witnessed = us_of(now_ts) < us_of(s->time.witnessed_ts) + CLOCK_AGREEMENT_US;
+    bool is_witnessed = unwitnessed_us(s) < CLOCK_AGREEMENT_US;
     struct clock_step step = {.from = is_witnessed ? now_ts : s->time.witnessed_ts,
                               .to = max_u64(ts_of(us_of(present) + MS_US), ts_of(new_us)),
                               .kind = x->kind};
     step.from = x->kind == STEP_FROM_UNKNOWN ? 0 : step.from;
     step.lead_ms = tso_wall_ms(step.to) - (new_us / MS_US);
     struct clock_doubt doubt = doubt_of(s);
-    int64_t doubt_us = x->kind == STEP_FROM_UNKNOWN ? 0 : new_us - witnessed_us(s);
+    bool has_past = x->kind != STEP_FROM_UNKNOWN && s->time.witnessed_ts != 0;
+    int64_t doubt_us = has_past ? new_us - witnessed_us(s) : 0;
     doubt_us = doubt_us > CLOCK_TOLERANCE_US ? doubt_us : 0;
     doubt.is_disputed |= x->kind == STEP_OF_CLOCKS && x->offset_us > s->time.offset_us;
     doubt.is_disputed &= doubt_us > 0;
@@ -181,20 +188,26 @@ static int64_t first_offset_us(struct meta_server *s)
     return monotonic_us(s) + offset_us < TIME_MAX_US ? offset_us : s->time.offset_us;
 }
 
+static bool follows_earlier_release(const struct meta_server *s)
+{
+    return s->fsm.tso_limit != timekeeper_limit(s->fsm.tso_limit);
+}
+
 void timekeeper_lead(struct meta_server *s)
 {
     s->time = (struct timekeeper){};
     resume(s);
     int64_t offset_us = first_offset_us(s), change_us = offset_us - s->time.offset_us;
-    bool is_continuous = has_continuous_clock(s);
-    bool is_behind = change_us < -RESTART_US && log_in(&s->fsm.map).len > 0;
-    if (!is_continuous && s->tso.last != 0 && (change_us > RESTART_US || is_behind)) {
+    bool is_continuous = has_continuous_clock(s), is_new = s->tso.last == 0;
+    if (!is_new && llabs(change_us) > RESTART_US &&
+        (!is_continuous || (change_us < 0 && follows_earlier_release(s)))) {
         return;
     }
     set_offset(s, offset_us);
     uint64_t last_step = 0;
     s->time.witnessed_ts =
         is_continuous ? tso_of_wall(cluster_clock_witnessed_timestamp_ms(s->loop, &last_step))
+        : is_new      ? 0
                       : ts_of(time_us(s) + lead_us(s));
     finish_start(s);
 }
@@ -212,6 +225,8 @@ struct status *timekeeper_start(struct fiber *f, struct meta_server *s)
     int64_t offset_us = first_offset_us(s), least_us = witnessed_us(s) - monotonic_us(s);
     if (offset_us > s->time.offset_us) {
         TRY(take_step(f, s, offset_us, STEP_OVER_SILENCE));
+    } else if (follows_earlier_release(s)) {
+        TRY(take_step(f, s, offset_us, STEP_FROM_UNKNOWN));
     } else if (doubt_of(s).ms != 0) {
         TRY(take_step(f, s, offset_us > least_us ? offset_us : least_us, STEP_OF_CLOCKS));
     }
@@ -238,7 +253,7 @@ void timekeeper_rescue(struct meta_batch *b, uint64_t last_known, int64_t wall_m
     }
     clock_log_put(&log, old, doubt, &step);
     meta_batch_put(b, slice_str(META_KEY_CLOCK), buf_slice(&log));
-    b->tso_limit = step.to + 1;
+    b->tso_limit = timekeeper_limit(step.to);
 }
 
 /* ---- the majority ---- */
@@ -281,9 +296,14 @@ static size_t voter_count(struct meta_server *s)
     return voters;
 }
 
-/* The offset nearest to the present one that no majority calls too early or too late. Returns false if
- * too few nodes have voted. */
-static bool find_majority(struct meta_server *s, int64_t *out_offset_us)
+struct majority {
+    int64_t
+        offset_us; /* the nearest to the present one that no majority calls too early or too late */
+    int64_t reached_us; /* A majority of the clocks may be at least at this offset. */
+};
+
+/* Returns false if too few nodes have voted. */
+static bool find_majority(struct meta_server *s, struct majority *out)
 {
     SCOPED_ARENA(a);
     int64_t *least = ARENA_ARRAY(a, int64_t, s->seen_count + 1);
@@ -310,7 +330,8 @@ static bool find_majority(struct meta_server *s, int64_t *out_offset_us)
     /* The leader's own wall clock is known precisely, and so it is preferred among equals. */
     int64_t own_us = loop_host_offset_us(s->loop);
     bool is_equal = llabs(own_us - offset_us) < CLOCK_TOLERANCE_US / 2;
-    *out_offset_us = is_equal || bug_on(BUG_TIME_ONE_WITNESS) ? own_us : offset_us;
+    out->offset_us = is_equal || bug_on(BUG_TIME_ONE_WITNESS) ? own_us : offset_us;
+    out->reached_us = bug_on(BUG_TIME_ONE_WITNESS) ? own_us : most[votes - majority];
     return true;
 }
 
@@ -334,51 +355,53 @@ static int64_t hold_off(struct meta_server *s, int64_t offset_us, uint64_t now_t
     return has_lasted || doubt_of(s).confirmed_at > t->behind_since ? offset_us : t->offset_us;
 }
 
-static struct status *put_empty_log(struct meta_batch *b, void *ctx)
+/* While the votes are split, the monotonic clock decides, but only as the successor of an agreement.
+ * Otherwise the earlier clocks do, since nothing expires early by them. */
+static bool has_witnesses(struct meta_server *s, const struct majority *m)
 {
-    (void)ctx;
-    SCOPED_BUF(log);
-    if (log_in(&b->work).len == 0) {
-        clock_log_put(&log, (struct slice){}, (struct clock_doubt){}, nullptr);
-        meta_batch_put(b, slice_str(META_KEY_CLOCK), buf_slice(&log));
-    }
-    return nullptr;
+    return m->reached_us > s->time.offset_us - CLOCK_TOLERANCE_US ||
+           (doubt_of(s).ms == 0 && unwitnessed_us(s) < CLOCK_AGREEMENT_US);
+}
+
+static void slew(struct meta_server *s, int64_t change_us, int64_t passed_us)
+{
+    int64_t most_us = (passed_us < SECOND_US ? passed_us : SECOND_US) / SLEW_DIVISOR;
+    change_us = change_us > most_us ? most_us : change_us < -most_us ? -most_us : change_us;
+    set_offset(s, s->time.offset_us + change_us);
 }
 
 struct status *timekeeper_look(struct fiber *f, struct meta_server *s)
 {
     struct timekeeper *t = &s->time;
+    struct majority m;
     TRY(timekeeper_start(f, s));
     uint64_t now_ns = loop_clock_ns(s->loop);
-    int64_t passed_us = (int64_t)(now_ns - t->looked_ns) / 1000, offset_us = 0;
+    int64_t passed_us = (int64_t)(now_ns - t->looked_ns) / 1000;
     if (!meta_is_ready(s) || !t->is_started || t->is_stepping ||
-        (passed_us < LOOK_US && s->seen_count > GROUP_REPLICAS_MAX) ||
-        !find_majority(s, &offset_us)) {
+        (passed_us < LOOK_US && s->seen_count > GROUP_REPLICAS_MAX) || !find_majority(s, &m)) {
         return nullptr;
     }
     t->looked_ns = now_ns;
     uint64_t now_ts = ts_of(time_us(s) + lead_us(s));
-    int64_t change_us = hold_off(s, offset_us, now_ts) - t->offset_us;
+    m.offset_us = has_witnesses(s, &m) ? m.offset_us : m.reached_us;
+    int64_t change_us = hold_off(s, m.offset_us, now_ts) - t->offset_us;
     if (llabs(change_us) > CLOCK_TOLERANCE_US) {
         TRY(take_step(f, s, t->offset_us + change_us, STEP_OF_CLOCKS));
-        t->agreed_ns = t->offset_us == offset_us ? now_ns : 0;
+        t->agreed_ns = t->offset_us == m.offset_us ? now_ns : 0;
         return nullptr;
     }
-    int64_t most_us = (passed_us < SECOND_US ? passed_us : SECOND_US) / SLEW_DIVISOR;
-    set_offset(s, t->offset_us + (change_us > most_us    ? most_us
-                                  : change_us < -most_us ? -most_us
-                                                         : change_us));
+    /* A machine that wakes takes both its clocks from one chip, so a long sleep is like a stop. */
+    if (t->witnessed_ts != 0 && unwitnessed_us(s) > RESTART_US) {
+        TRY(take_step(f, s, t->offset_us, STEP_OVER_SILENCE));
+        t->agreed_ns = now_ns;
+        return nullptr;
+    }
+    slew(s, change_us, passed_us);
     t->agreed_ns = now_ns;
     t->witnessed_ts = max_u64(t->witnessed_ts, now_ts);
-    /* Timestamps get ahead by passing those of another site, or by many elections. Without a log, an
-     * earlier release has left them there. */
-    bool has_log = log_in(&s->fsm.map).len > 0;
-    if (us_of(s->tso.last) > us_of(now_ts) + WINDOWS_US) {
-        return take_step(f, s, t->offset_us, has_log ? STEP_OVER_SILENCE : STEP_FROM_UNKNOWN);
-    }
-    const struct meta_node_seen *own = meta_node_seen(s, s->options.node_id);
-    return !has_log && own != nullptr && own->vote.state == VOTE_GIVEN
-               ? meta_decide(f, s, put_empty_log, nullptr)
+    /* Timestamps get ahead by passing those of another site, or by many elections. */
+    return us_of(s->tso.last) > us_of(now_ts) + WINDOWS_US
+               ? take_step(f, s, t->offset_us, STEP_OVER_SILENCE)
                : nullptr;
 }
 

@@ -13,6 +13,7 @@
 #ifndef METADATA_TIMEKEEPER_H
 #define METADATA_TIMEKEEPER_H
 
+#include "api/timestamps.h"
 #include "base/fiber.h"
 #include "sherd/v1/metadata.pb-c.h"
 
@@ -38,6 +39,13 @@ struct
     int64_t least_us, most_us;
     enum : uint8_t { VOTE_NONE, VOTE_GIVEN, VOTE_ABSTAINS } state;
 };
+
+/* The oracle's limit ends a millisecond. Earlier releases, whose timestamps followed one wall clock, chose
+ * other limits, so a new leader can tell who its predecessor was. */
+static inline uint64_t timekeeper_limit(uint64_t least)
+{
+    return least | (tso_of_wall(1) - 1);
+}
 
 /* In the turn in which the server becomes the leader. It is started at once unless that takes a step. */
 void timekeeper_lead(struct meta_server *s);

@@ -15,7 +15,6 @@
 #include "ddl/index/index_sharding.h"
 #include "ddl/publication/strict.h"
 #include "ddl/type/type_ids.h"
-#include "metadata/cluster_time.h"
 #include "metadata/key_kinds.h"
 #include "metadata/large_catalog.h"
 #include "metadata/placement.h"
@@ -78,7 +77,7 @@ struct status *not_in_backup(const struct planning *p, const char *noun, const c
     return status_detail(
         status_sql(NOT_FOUND, sqlstate, "%s \"%s\" is not in the backup", noun, name),
         "It holds %s, as of %s.", p->wish->manifest->scope->text,
-        meta_time_text(p->d->router->meta, p->d->a, p->wish->moment));
+        clock_log_text(p->d->a, pb_slice(p->wish->manifest->clock_log), p->wish->moment));
 }
 
 static struct status *visit(struct planning *p, struct object *o, id_visit fn)

@@ -265,7 +265,8 @@ static bool is_full_due(struct router *r, const Sherd__V1__ArchiveDesc *x)
            (x->full_error[0] == '\0' || since_ms(r, x->full_tried_ms) >= RETRY_MS) &&
            (x->last[0] == '\0' || x->chain_length >= CHAIN_MAX || is_rescued_since_full(r, x) ||
             archive_needs_full(x) || archive_may_have_wrong_rows(r, x) ||
-            loop_wall_ms(r->loop) >= next_full_ms(x) || is_in_future(r, x->last_full_ms));
+            (cluster_clock_is_steady(r->loop) &&
+             (loop_wall_ms(r->loop) >= next_full_ms(x) || is_in_future(r, x->last_full_ms))));
 }
 
 static bool are_changes_due(struct router *r, const Sherd__V1__ArchiveDesc *x)

@@ -24,6 +24,7 @@ struct statement {
     struct plan_env env;
     struct active_job *run; /* a job that has just been started */
     bool is_claimed;
+    char time[40]; /* of a restore's moment, by the clock log of its backups */
 };
 
 /* ---- options ---- */
@@ -313,7 +314,7 @@ static struct status *find_moment(struct ddl *d, const struct statement *s, stru
         *out = (struct moment){.first = ts, .last = ts};
     } else {
         TRY(type_input(d->a, s->env.io, TYPE_TIMESTAMPTZ, -1, slice_str(text), &time));
-        *out = MOMENT_AT(time.i / 1000 + EPOCH_2000_MS);
+        *out = MOMENT_AT(time.i / 1000 + EPOCH_2000_MS, loop_wall_ms(d->router->loop));
         struct datum utc;
         struct type_io in_utc = *s->env.io;
         in_utc.zone = NULL;
@@ -415,6 +416,8 @@ static struct status *restore(struct ddl *d, struct statement *s)
     TRY(place_open(d->f, d->a, url, &d->router->config->backup, &p));
     place_page_tables(p, d->router->meta, d->a);
     TRY(find_chain(d, s, p, url, at, &chain));
+    (void)snprintf(s->time, sizeof(s->time), "%s",
+                   clock_log_text(d->a, pb_slice(chain.v[0]->clock_log), chain.moment));
     if (version_has(version, FEATURE_RESTORE_OPTIONS)) {
         struct status *st = place_is_own(d->f, d->router, p, &is_own);
         /* A restore does not depend on that file, which may be damaged or have a retired key. */
@@ -480,7 +483,8 @@ static struct status *attempt(struct fiber *f, struct session *session, struct s
     }
 }
 
-static struct status *see_end(struct fiber *f, struct session *s, struct active_job *job)
+static struct status *see_end(struct fiber *f, struct session *s, struct active_job *job,
+                              const char *time)
 {
     SCOPED_ARENA(a);
     const Sherd__V1__ArchiveJob *record = job->record;
@@ -497,7 +501,8 @@ static struct status *see_end(struct fiber *f, struct session *s, struct active_
     registry_unref(job);
     if (st == NULL) {
         archive_notice(s, "%s as of %s (%" PRIu64 ")", what,
-                       meta_time_text(session_router(s)->meta, a, moment), moment);
+                       time[0] != '\0' ? time : meta_time_text(session_router(s)->meta, a, moment),
+                       moment);
     } else if (goes_on && !has_failed) {
         archive_notice(s, "the job continues; SELECT sherd_cancel_job(%" PRIu64 ") cancels it", id);
         return job_left_running(id, st);
@@ -531,7 +536,7 @@ struct status *archive_statement(struct fiber *f, struct session *s, const char 
         TRY(permit(f, s, x.c.tag));
     }
     TRY(st);
-    TRY(x.run != NULL ? see_end(f, s, x.run) : NULL);
+    TRY(x.run != NULL ? see_end(f, s, x.run, x.time) : NULL);
     if (x.c.verb == VERB_RESTORE) { /* A timeout cannot undo it, and ends only the wait. */
         status_free(catalog_lease_spread(f, session_router(s)));
     }

@@ -276,15 +276,15 @@ struct status *site_need_writable(const struct router *r, const char *what)
 bool router_delays_logins(struct router *r)
 {
     enum { SILENCE_MS = 30000, WAIT_MS = 10000, ANSWER_MS = 4000 };
-    int64_t started_ms = r->started_us / 1000;
-    int64_t up_ms = loop_wall_ms(r->loop) - started_ms;
+    int64_t up_ms = (int64_t)((loop_clock_ns(r->loop) - r->started_ns) / ms_to_ns(1));
+    int64_t started_ms = loop_wall_ms(r->loop) - up_ms;
     bool awaits_answer = up_ms < ANSWER_MS && r->shared->is_asking_other_site;
     bool is_in_doubt = site_is_in_doubt(r);
     meta_catch_up(r->meta); /* The first loop stores a demotion before it clears that flag. */
     if (is_in_doubt) {
         return site_is_writable(r);
     }
-    if (up_ms < 0 || up_ms >= WAIT_MS || !site_is_writable(r) || r->is_closing) {
+    if (up_ms >= WAIT_MS || !site_is_writable(r) || r->is_closing) {
         return false;
     }
     SCOPED_ARENA(a);

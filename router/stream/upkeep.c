@@ -246,7 +246,7 @@ static struct status *limit_age(struct pass *p, slot_desc *d)
 {
     struct router *r = p->router;
     uint64_t limit_ms = (uint64_t)limit_of(r, "sherd.max_slot_lag") * 1000;
-    int64_t up_ms = (loop_wall_us(r->loop) - r->started_us) / 1000;
+    int64_t up_ms = (int64_t)((loop_clock_ns(r->loop) - r->started_ns) / ms_to_ns(1));
     if (limit_ms == 0 || pending_age_ms(p, d) <= limit_ms ||
         slot_position(d) >= meta_aged(r->meta, limit_ms) ||
         up_ms < (int64_t)(limit_ms < START_GRACE_MS ? limit_ms : START_GRACE_MS)) {

@@ -6,7 +6,7 @@ endif()
 file(GLOB web CONFIGURE_DEPENDS ${CMAKE_CURRENT_LIST_DIR}/web/*.js ${CMAKE_CURRENT_LIST_DIR}/web/*.css
   ${CMAKE_CURRENT_LIST_DIR}/web/*.html ${CMAKE_CURRENT_LIST_DIR}/web/*.svg)
 # The guides, and the reference pages that findings and hints name. test_console.py checks that none is missing.
-set(pages operating/*.md using/*.md reference/monitoring.md reference/sql/README.md reference/sql/spatial.md)
+set(pages operating/*.md using/*.md reference/limits.md reference/monitoring.md reference/sql/README.md reference/sql/spatial.md)
 list(TRANSFORM pages PREPEND ${CMAKE_SOURCE_DIR}/docs/)
 file(GLOB pages CONFIGURE_DEPENDS ${pages})
 

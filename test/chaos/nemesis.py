@@ -495,11 +495,13 @@ def clocks(x):
     while x.sleep(0.5, 2):
         node = x.rng.choice(x.cluster.nodes)
         offset, rate = CLOCKS[x.turn % len(CLOCKS)]
+        nodes = x.cluster.nodes if x.turn % 3 == 0 else [node]  # The cluster's time follows only a majority.
         x.turn += 1
-        x.note(f"clock of {node.number}: {offset:+} s, at {rate} times the speed")
-        node.set_clock(offset, rate)
+        x.note(f"clocks of {[n.number for n in nodes]}: {offset:+} s, at {rate} times the speed")
+        for n in nodes:
+            n.set_clock(offset, rate)
         x.count("clock changes")
-        x.sleep(0.3)
+        x.sleep(3 if len(nodes) > 1 else 0.3)
         session = client.Session(node, 5)
         try:
             session.connect()

@@ -34,6 +34,10 @@ def await_time(db, seconds):
     await_that(lambda: abs(ahead_s(db) - seconds) < 2, lambda: f"the time is {seconds} s ahead, and not {ahead_s(db)}", 60)
 
 
+def try_confirm(port):
+    return subprocess.run([f"{BIN}/sherd", "clock", "confirm", "-p", str(port)], capture_output=True, text=True, check=False)
+
+
 def confirm(port):
-    done = subprocess.run([f"{BIN}/sherd", "clock", "confirm", "-p", str(port)], capture_output=True, text=True, check=False)
+    done = try_confirm(port)
     expect(done.returncode == 0 and "confirmed" in done.stdout, done)

@@ -152,12 +152,12 @@ struct status *backups_clock_log(struct fiber *f, struct place *p, const struct 
 /* Of a restore: the latest timestamp from `first` to `last` that the backups have. */
 struct moment {
     uint64_t first, last;
-    int64_t time_ms;
+    int64_t time_ms, now_ms;
     bool is_time;   /* The backups' clock log has yet to turn `time_ms` into timestamps. */
     bool is_rescue; /* instead: the end of the last backup before the rescue at `first` */
 };
 #define MOMENT_NEWEST ((struct moment){.last = UINT64_MAX})
-#define MOMENT_AT(ms) ((struct moment){.time_ms = (ms), .is_time = true})
+#define MOMENT_AT(ms, now) ((struct moment){.time_ms = (ms), .now_ms = (now), .is_time = true})
 /* AT 'before rescue at <time>', as "sherd rescue" prints it. */
 #define MOMENT_BEFORE "before rescue at "
 

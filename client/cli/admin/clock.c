@@ -16,7 +16,7 @@ static struct status *confirm(const char *host, uint16_t port)
     Sherd__V1__ConfirmClockReply *reply = nullptr;
     TRY(cluster_call(host, port, CALL_MS, "/sherd.v1.Admin/ConfirmClock", &request,
                      &sherd__v1__confirm_clock_reply__descriptor, a, (void **)&reply));
-    printf("The clocks are confirmed. That of this node shows %s.\n", time_text(a, reply->time_ms));
+    printf("The time is confirmed: %s.\n", time_text(a, reply->time_ms));
     return nullptr;
 }
 

@@ -39,7 +39,7 @@ uint64_t meta_age_ms(struct meta_client *c, uint64_t ts);
 /* The newest timestamp that is surely so old, or 0. What is given up by its age must ask this. */
 uint64_t meta_aged(struct meta_client *c, uint64_t age_ms);
 
-/* The operator says that the clocks are right. */
+/* The operator says that this node's clock is right. It is for loop 0. */
 struct status *cluster_time_confirm(struct fiber *f, struct meta_client *c) STATUS_MUST_CHECK;
 
 #endif

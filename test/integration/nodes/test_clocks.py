@@ -10,7 +10,7 @@ from cluster import query
 from server import expect_text, run_cases
 from servers import Servers
 from waiting import await_that, expect
-from wall_clocks import ahead_s, await_time, confirm, give_clock, set_clock
+from wall_clocks import ahead_s, await_time, confirm, give_clock, set_clock, try_confirm
 
 PATIENCE_S = 60
 WEEK, YEAR = 7 * 86400, 365 * 86400
@@ -85,6 +85,7 @@ def the_leaders_clock_is_ahead(stack):
     s.expect_all_kept()
     expect(abs(ahead_s(s.db)) < 2, ahead_s(s.db))
     expect(s.one("SELECT abs((sherd_snapshot() >> 20) / 1000 - extract(epoch FROM now())) < 10"), "the timestamps have jumped")
+    expect_text(try_confirm(s.n[leader].ports["grpc"]).stderr, "nothing was confirmed")
     set_clock(s.n[leader], 0)
     s.await_status("", 0)
 
@@ -100,6 +101,7 @@ def all_clocks_jump_and_are_corrected(stack):
     s.expect_all_kept()
     expect(s.one("SELECT count(*) FROM tick WHERE at > now() - interval '1 day'") == 0, "a job has run by the wrong time")
     s.set_clocks(0)
+    try_confirm(s.n[1].ports["grpc"])  # It must not confirm the wrong time, which the cluster may still have.
     await_time(s.db, 0)
     s.await_status("", 0)
     s.await_jobs()
@@ -141,6 +143,21 @@ def a_start_comes_a_week_later(stack):
     await_that(is_all_gone, s.left, PATIENCE_S, interval=0.5)
 
 
+def one_of_two_starts_a_year_later(stack):
+    """The monotonic clocks know nothing, and the wall clocks are split. The leader may be either node."""
+    s = Site(stack, 2)
+    for server in s.n.values():
+        expect(server.stop() == 0, server.text())
+    set_clock(s.n[1], YEAR)
+    s.n.start(1, 2)
+    s.db = s.n.connect(1)
+    await_time(s.db, 0)
+    s.await_status("the clock of node 1 is", 1)
+    expect(try_confirm(s.n[1].ports["grpc"]).returncode == 1, "one clock of two was confirmed")
+    s.await_jobs()
+    s.expect_all_kept()
+
+
 def a_jump_that_lasts_needs_no_operator(stack):
     s = Site(stack, 1)
     s.set_clocks(6)
@@ -171,5 +188,5 @@ def run(case):
 
 if __name__ == "__main__":
     CASES = (the_leaders_clock_is_ahead, all_clocks_jump_and_are_corrected, a_start_comes_a_week_later, a_jump_that_lasts_needs_no_operator,
-             all_clocks_are_set_back)
+             one_of_two_starts_a_year_later, all_clocks_are_set_back)
     sys.exit(run_cases([(c.__name__, lambda c=c: run(c)) for c in CASES if c.__name__ in sys.argv or len(sys.argv) == 1]))

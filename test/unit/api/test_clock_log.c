@@ -126,8 +126,10 @@ static void a_full_log_forgets_but_does_not_guess(void **state)
         add(&log, i * 100, (i * 100) + 10, i * 10, STEP_OVER_SILENCE);
     }
     assert_true(log.len < 10000);
-    expect_refusal(&log, 500, "unknown time");
+    expect_refusal(&log, 500, "jumped over");
     expect_timestamp(&log, 90050, 100050);
+    assert_int_equal(aged(&log, 100050, 89950), 100);
+    assert_int_equal(aged(&log, 100050, 90000), 50);
 }
 
 int main(void)
