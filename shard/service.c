@@ -210,16 +210,6 @@ static struct status *serve_write(struct fiber *f, struct rpc_context *ctx, cons
     callers_count(&at.replica->callers, client_node(ctx, q->txn), true);
     table_counts_add(&at.replica->load.tables, q->table_id, true);
     failpoint_crash(FP_SHARD_TABLE, q->table_id);
-    for (size_t i = 0; i < q->n_ops; i++) {
-        struct slice key = slice_make(q->ops[i]->key.data, q->ops[i]->key.len);
-        struct slice end = slice_make(q->ops[i]->value.data, q->ops[i]->value.len);
-        bool is_here = q->ops[i]->kind == SHERD__V1__OP_KIND__OP_ABSENT
-                           ? state_holds_range(at.part->state, key, end)
-                           : state_holds(at.part->state, key);
-        if (!is_here) {
-            return leave(&at, status_new(MOVED, "keys of another shard"));
-        }
-    }
     struct status *st = run_write(f, at.part, ctx->arena, q, r);
     if (st == NULL && r->conflict) {
         r->cause = conflicts_take(&at.part->conflicts, txn_id_from(q->txn->id), ctx->arena);

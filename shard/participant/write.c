@@ -816,6 +816,21 @@ static struct status *check_commit(struct part *p, const Sherd__V1__WriteRequest
                                                                 : NULL;
 }
 
+/* Nothing may park between this and the start of the workspace, which notices only later splits. */
+static struct status *check_keys(const struct part *p, const Sherd__V1__WriteRequest *req)
+{
+    for (size_t i = 0; i < req->n_ops; i++) {
+        struct slice key = pb_slice(req->ops[i]->key);
+        bool is_here = req->ops[i]->kind == SHERD__V1__OP_KIND__OP_ABSENT
+                           ? state_holds_range(p->state, key, pb_slice(req->ops[i]->value))
+                           : state_holds(p->state, key);
+        if (!is_here) {
+            return status_new(MOVED, "keys of another shard");
+        }
+    }
+    return NULL;
+}
+
 struct status *part_write(struct fiber *f, struct part *p, struct arena *a,
                           const Sherd__V1__WriteRequest *req, Sherd__V1__WriteReply *reply)
 {
@@ -830,6 +845,7 @@ struct status *part_write(struct fiber *f, struct part *p, struct arena *a,
         state_outcome(p->state, txn_id_from(req->txn->id), &known) != OUTCOME_COMMITTED) {
         TRY(fences_look_up(f, p, req->table_id, req->schema_version));
     }
+    TRY(check_keys(p, req));
     if (req->commit) {
         TRY(check_commit(p, req, is_first, reply, &is_done));
         if (is_done) {
