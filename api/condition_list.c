@@ -191,7 +191,7 @@ const struct condition conditions[CONDITION_COUNT] = {
     [CONDITION_OBJECT_IDS_RUN_OUT] = {
         .name = "ObjectIdsRunOut", .severity = SEVERITY(WARNING), .source = CONDITION_OF_NODE,
         .counted = "nodes that see the cluster's object ids, or a table's index ids, run out",
-        .remedy = "Create fewer tables, for example by keeping a temporary table with ON COMMIT DELETE ROWS. Before "
+        .remedy = "Create fewer permanent tables, copies and branches. Temporary tables reuse their ids. Before "
                   "the end, move to a new cluster by restoring a backup, which numbers the objects anew. "
                   "For index ids, create the table anew that error.log names.",
         .page = "reference/limits.md#object-ids"},

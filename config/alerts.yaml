@@ -164,7 +164,7 @@ groups:
         expr: max without (name) (sherd_condition{name="ObjectIdsRunOut"}) > 0
         labels: {severity: warning}
         annotations:
-          summary: "Nodes that see the cluster's object ids, or a table's index ids, run out: {{ $labels.instance }}. Create fewer tables, for example by keeping a temporary table with ON COMMIT DELETE ROWS. Before the end, move to a new cluster by restoring a backup, which numbers the objects anew. For index ids, create the table anew that error.log names. See docs/reference/limits.md#object-ids."
+          summary: "Nodes that see the cluster's object ids, or a table's index ids, run out: {{ $labels.instance }}. Create fewer permanent tables, copies and branches. Temporary tables reuse their ids. Before the end, move to a new cluster by restoring a backup, which numbers the objects anew. For index ids, create the table anew that error.log names. See docs/reference/limits.md#object-ids."
       - alert: SherdSequenceRunsOut
         expr: max without (name) (sherd_condition{name="SequenceRunsOut"}) > 0
         labels: {severity: warning}

@@ -42,6 +42,8 @@ struct router_shared {
     struct list held_jobs;               /* struct held_job (jobs/registry.h) */
     uint64_t object_ids, object_ids_end; /* taken from the metadata group, not given out yet */
     uint64_t job_ids, job_ids_end;       /* likewise, for schema jobs (schema/object_ids.h) */
+    struct temporary_ids *temporary_ids; /* schema/temporary_ids.c */
+    bool are_temporary_ids_void;         /* None that were given out so far may return. */
     struct login_gate *gate;             /* frontend/login.c */
     struct shared_sequence *sequences;   /* session/functions/sequence_blocks.c */
     struct quota_size *quota_sizes;      /* session/tenant/quota.c */

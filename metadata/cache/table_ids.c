@@ -22,6 +22,18 @@ bool meta_has_table(struct meta_client *c, uint32_t id)
     return meta_get(c, buf_slice(&key), NULL, NULL);
 }
 
+struct status *meta_table_version(struct meta_client *c, uint32_t id, uint64_t *out_version)
+{
+    SCOPED_ARENA(a);
+    struct slice value;
+    void *message = NULL;
+    if (meta_get(c, meta_key_in(a, META_PREFIX_TABLE, id, 4), &value, NULL)) {
+        TRY(pb_unpack(&sherd__v1__table_desc__descriptor, a, value, &message));
+    }
+    *out_version = message != NULL ? ((const Sherd__V1__TableDesc *)message)->version : 0;
+    return NULL;
+}
+
 struct reserved_ids {
     void (*fn)(void *ctx, uint32_t id);
     void *ctx;

@@ -44,6 +44,7 @@ static void drop_object_ids(struct router_shared *s)
     pthread_mutex_lock(&s->lock);
     s->object_ids = s->object_ids_end;
     s->job_ids = s->job_ids_end;
+    s->are_temporary_ids_void = true;
     pthread_mutex_unlock(&s->lock);
 }
 

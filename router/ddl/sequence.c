@@ -10,6 +10,7 @@
 #include "catalog/mentions.h"
 #include "catalog/names.h"
 #include "ddl/package/members.h"
+#include "ddl/table/temporary.h"
 #include "router_internal.h"
 
 #include "base/check.h"
@@ -331,7 +332,7 @@ struct status *ddl_create_sequence(struct ddl *d, const PgQuery__CreateSeqStmt *
                           s->sequence->relname);
     }
     uint32_t id;
-    TRY(ddl_allocate(d, 1, &id));
+    TRY(allocate_in_schema(d, schema, TEMPORARY_SEQUENCE, &id));
     Sherd__V1__SequenceDesc *q = ARENA_NEW(d->a, Sherd__V1__SequenceDesc);
     sherd__v1__sequence_desc__init(q);
     q->id = id;

@@ -10,7 +10,9 @@
 uint32_t schema_id_in(struct slice key, const char *prefix)
 {
     size_t n = strlen(prefix);
-    return key.len == n + 4 && memcmp(key.data, prefix, n) == 0 ? get_u32(key.data + n) : 0;
+    bool has_id =
+        key.len == n + 4 || key.len == n + 8; /* That of a sequence is stored in 8 bytes. */
+    return has_id && memcmp(key.data, prefix, n) == 0 ? get_u32(key.data + key.len - 4) : 0;
 }
 
 struct slice schema_job_bytes(struct schema_txn *s, struct arena *a, Sherd__V1__SchemaChange *x)

@@ -1,5 +1,7 @@
 /* The schema changes of one transaction: see schema_txn.h. */
 #include "schema_txn_impl.h"
+#include "splits.h"
+#include "temporary_ids.h"
 #include "wipe_ranges.h"
 
 #include "announcement.h"
@@ -91,6 +93,7 @@ struct schema_txn *schema_begin(struct router *r, struct txn *t, uint64_t lock_t
 static void schema_free(struct schema_txn *s)
 {
     held_job_release(s->router, &s->held);
+    buf_deinit(&s->temporary_ids);
     catalog_unref(s->overlay);
     catalog_unref(s->base);
     schema_locks_deinit(s);
@@ -423,7 +426,22 @@ void schema_keep_wiped(struct schema_txn *s)
 
 void schema_wipe_table(struct schema_txn *s, const Sherd__V1__TableDesc *t)
 {
-    wipe_init_table(s->arena, log_add(s, SCHEMA_WIPE)->wipe, t);
+    bool may_return = temporary_ids_may_return(s->router, t);
+    (may_return ? wipe_init_generation : wipe_init_table)(s->arena, log_add(s, SCHEMA_WIPE)->wipe,
+                                                          t);
+}
+
+void schema_each_wipe(const struct schema_txn *s,
+                      void (*fn)(void *ctx, const Sherd__V1__SchemaWipe *w), void *ctx)
+{
+    for (int i = 0; i < s->nops; i++) {
+        if (s->ops[i].kind == SCHEMA_WIPE) {
+            fn(ctx, s->ops[i].wipe);
+        }
+    }
+    for (int i = 0; i < s->nbuilt; i++) {
+        fn(ctx, &s->built[i]);
+    }
 }
 
 static Sherd__V1__SchemaWipe *built_add(struct schema_txn *s)
@@ -728,7 +746,7 @@ static struct status *finish_table(struct schema_txn *s, struct slice value, uin
     const struct schema_lock *l = schema_lock_of(s, t->id);
     table_stamp_change(s, t, commit);
     t->readable_job = 0;
-    t->version += t->version == TABLE_VERSION_UNPUBLISHED || (l != NULL && l->had_readers);
+    t->version += table_version_is_unpublished(t->version) || (l != NULL && l->had_readers);
     t->next_index_id = next_index_id(s, t);
     for (size_t i = 0; i < t->n_indexes; i++) {
         if (t->indexes[i]->usable_from == INDEX_USABLE_BY_MAKER) {
@@ -947,6 +965,7 @@ static struct status *decide(struct fiber *f, void *ctx, uint32_t attempt, uint6
     }
     bool is_done = false;
     struct status *st = role_uses_commit(f, s, &c, &is_done);
+    s->may_have_decided |= st != NULL;
     if (st != NULL) {
         return s->has_cleanup && !lacks_space(st) ? learn_outcome(f, s, st) : st;
     }
@@ -999,6 +1018,15 @@ static struct status *commit_rows_first(struct fiber *f, struct schema_txn *s)
         const Sherd__V1__TableDesc *t = catalog_table_by_id(s->overlay, tables[i]);
         if (t != NULL) {
             wipe_init_table(s->arena, built_add(s), t);
+        }
+    }
+    for (struct schema_op *op = s->ops; op < s->ops + s->nops; op++) {
+        uint32_t id = op->kind == SCHEMA_WIPE ? op->wipe->table_id : 0;
+        if (schema_is_new(s, id) && catalog_table_by_id(s->base, id) == NULL &&
+            catalog_table_by_id(s->overlay, id) ==
+                NULL) { /* Dropped again, so it goes either way. */
+            *built_add(s) = *op->wipe;
+            op->kind = SCHEMA_LOCK;
         }
     }
     struct change c;
@@ -1068,25 +1096,6 @@ void schema_await_splits_later(struct schema_txn *s)
     s->awaits_splits = true;
 }
 
-static bool has_split_job(struct meta_client *meta)
-{
-    SCOPED_ARENA(a);
-    size_t n;
-    const Sherd__V1__JobDesc **jobs = meta_job_list(meta, a, &n);
-    while (n > 0 && jobs[n - 1]->kind != SHERD__V1__JOB_KIND__JOB_SPLIT) {
-        n--;
-    }
-    return n > 0;
-}
-
-static struct status *await_splits(struct fiber *f, struct meta_client *meta)
-{
-    while (has_split_job(meta)) {
-        TRY(meta_wait_revision(f, meta, meta_revision(meta) + 1));
-    }
-    return NULL;
-}
-
 static bool has_other_routers(struct router *r)
 {
     uint64_t nodes[2];
@@ -1111,8 +1120,9 @@ struct status *schema_commit(struct fiber *f, struct schema_txn *s)
     if (st == NULL && s->nops == 0 && s->job_revision == 0) { /* All of it was rolled back. */
         st = txn_commit(f, s->txn);
         if (s->awaits_splits) { /* of an index that a job has built */
-            status_consume(await_splits(f, s->router->meta));
+            status_consume(splits_await(f, s->router->meta));
         }
+        temporary_ids_settle(s);
         schema_free(s);
         return st;
     }
@@ -1135,6 +1145,7 @@ struct status *schema_commit(struct fiber *f, struct schema_txn *s)
                                                            : commit_together(f, s);
     }
     ASSERT(st != NULL || s->has_decided);
+    temporary_ids_settle(s);
     if (s->has_decided) {
         fiber_mask(f);
         status_consume(meta_wait_revision(f, s->router->meta, s->decided_revision));
@@ -1159,7 +1170,7 @@ struct status *schema_commit(struct fiber *f, struct schema_txn *s)
         registry_request(r, JOB_SCHEMA, job);
     }
     if (awaits_splits) { /* A timeout ends only the wait. */
-        status_consume(await_splits(f, r->meta));
+        status_consume(splits_await(f, r->meta));
     }
     return st;
 }
@@ -1168,6 +1179,7 @@ void schema_abort(struct schema_txn *s)
 {
     uint64_t job = s->held.job_id;
     struct router *r = s->router;
+    temporary_ids_settle(s);
     schema_free(s);
     if (job != 0) {
         registry_request(r, JOB_SCHEMA, job);

@@ -73,8 +73,10 @@ struct schema_txn {
     bool restarts;         /* a sequence that others use */
     bool keeps_rows;       /* schema_keep_wiped() was called */
     bool has_cleanup;      /* its job outlives the commit */
+    bool may_have_decided; /* The metadata has not answered its commit. */
     bool has_decided;      /* committed: */
     uint64_t decided_revision;
+    struct buf temporary_ids;         /* that it has taken, as u32 (temporary_ids.h) */
     struct running_script *script;    /* running_script.h; or NULL */
     struct role_use *role_uses;       /* role_uses.h; newest first */
     uint64_t first_revision;          /* Its statements have seen all changes up to here. */
@@ -86,6 +88,10 @@ void schema_log_lock(struct schema_txn *s);
 /* The transaction itself has changed the key's revision, as by a lock, which is no conflict at the commit. */
 void schema_follow_write(struct schema_txn *s, struct slice key, uint64_t revision_before,
                          uint64_t revision);
+
+/* Each wipe that the job may run, after a commit or an abort. */
+void schema_each_wipe(const struct schema_txn *s,
+                      void (*fn)(void *ctx, const Sherd__V1__SchemaWipe *w), void *ctx);
 
 /* ---- table_locks.c ---- */
 

@@ -32,7 +32,10 @@ struct status *table_versions_read(struct snapshot_history *h, const Sherd__V1__
                           &message));
         }
         const Sherd__V1__TableDesc *old = message;
-        out->is_new |= out->n == 0 && (old == NULL || old->version == TABLE_VERSION_UNPUBLISHED);
+        if (old != NULL && table_generation(old->version) != table_generation(t->version)) {
+            old = NULL;
+        }
+        out->is_new |= out->n == 0 && (old == NULL || table_version_is_unpublished(old->version));
         if (old != NULL && old->changed_at != 0 && old->changed_at <= t->changed_at) {
             out->v[out->n++] = old;
         }

@@ -352,7 +352,7 @@ static bool are_changed_tables_new(struct session *s, const struct plan *p, uint
         const Sherd__V1__TableDesc *t = catalog_table_by_id(c, deps[i].id);
         are_new = t != NULL && t->version == deps[i].version &&
                   (t->changed_at <= start ||
-                   (t->is_logged && t->version == TABLE_VERSION_UNPUBLISHED + 1));
+                   (t->is_logged && table_version_is_unpublished(t->version - 1)));
     }
     catalog_unref(c);
     return are_new;

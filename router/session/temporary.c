@@ -6,6 +6,8 @@
 
 #include "ddl/table/temporary.h"
 #include "identity.h"
+#include "router_internal.h"
+#include "schema/change.h"
 
 #include "analyze/analyze.h"
 #include "metadata/schema_tables.h"
@@ -44,10 +46,27 @@ void temporary_undo_to(struct session *s, size_t length)
     }
 }
 
+/* Another sequence may get the id of a temporary one that is gone, or that the session has discarded. */
+static void forget_currvals(struct session *s)
+{
+    SCOPED_CATALOG(c, s->router);
+    for (struct session_sequence *q = s->sequences; q != NULL; q = q->hh.next) {
+        if (!q->is_defined || q->id > OBJECT_ID_MAX) {
+            continue;
+        }
+        const Sherd__V1__SequenceDesc *d = catalog_sequence_by_id(c, q->id);
+        const Sherd__V1__SchemaDesc *in = d != NULL ? catalog_schema_by_id(c, d->schema_id) : NULL;
+        q->is_defined = in != NULL && (in->temp_node == 0 || in->id == s->temp_schema);
+    }
+}
+
 void temporary_txn_end(struct session *s, bool committed)
 {
     if (!committed) {
         temporary_undo_to(s, 0);
+    }
+    if (s->sequences != NULL && (s->temp_schema != 0 || s->discarded_temp.len > 0)) {
+        forget_currvals(s);
     }
     for (size_t at = 0; at < s->discarded_temp.len; at += sizeof(uint32_t)) {
         temporary_drop(s->router, discarded_at(s, at));

@@ -8,6 +8,7 @@
 #include "base/turn.h"
 #include "catalog/partition.h"
 #include "catalog/site.h"
+#include "metadata/table_ids.h"
 #include "schema/change.h"
 #include "schema/schema_txn.h"
 
@@ -167,9 +168,13 @@ static struct status *keep(struct fiber *f, struct stats *s, const struct analys
         }
         return publish(f, s, x->table->id, bytes);
     }
+    struct known *k = known_of(s, x->table);
+    if (k->generation !=
+        table_generation(x->table->version)) { /* Another table has its id by now. */
+        return NULL;
+    }
     struct table_stats *stats = NULL;
     TRY(bytes.len > 0 ? table_stats_decode(bytes, &stats) : NULL);
-    struct known *k = known_get(s, x->table->id);
     known_set(s, k, stats);
     k->is_glance = is_glance;
     k->own_values = VALUES_SETTLED;

@@ -97,7 +97,7 @@ void stats_count(struct router *r, const Sherd__V1__TableDesc *t, enum plan_tag 
     if (r == NULL || r->stats == NULL) {
         return;
     }
-    struct known *k = known_get(r->stats, t->id);
+    struct known *k = known_of(r->stats, t);
     uint64_t changes =
         atomic_fetch_add_explicit(&k->tally->changes, rows, memory_order_relaxed) + rows;
     if (how == PLAN_INSERT || how == PLAN_DELETE) {
@@ -217,7 +217,7 @@ struct status *stats_ensure(struct fiber *f, struct router *r, const Sherd__V1__
         return NULL;
     }
     struct stats *s = r->stats;
-    struct known *k = known_get(s, t->id);
+    struct known *k = known_of(s, t);
     if (!k->was_planned && k->stats == NULL && base_map_owner(meta_base_map(r->meta), t->id) != 0) {
         automatic_urge(s, k); /* It has rows that no node has counted. */
     }

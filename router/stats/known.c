@@ -4,6 +4,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/scoped.h"
+#include "metadata/table_ids.h"
 
 #include <math.h>
 
@@ -82,6 +83,19 @@ struct known *known_get(struct stats *s, uint32_t table)
     }
     if (!k->is_loaded) {
         load(s, k);
+    }
+    return k;
+}
+
+struct known *known_of(struct stats *s, const Sherd__V1__TableDesc *t)
+{
+    struct known *k = known_get(s, t->id);
+    if (k->generation < table_generation(t->version)) {
+        k->generation = table_generation(t->version);
+        k->was_planned = false;
+        k->rest_ns = 0;
+        known_set(s, k, NULL);
+        tally_settle(k->tally, k->tally->changes);
     }
     return k;
 }
@@ -197,7 +211,10 @@ struct stats_view stats_of(struct router *r, const Sherd__V1__TableDesc *t, stru
     if (r == NULL || r->stats == NULL) {
         return (struct stats_view){0};
     }
-    const struct known *k = known_get(r->stats, t->id);
+    const struct known *k = known_of(r->stats, t);
+    if (k->generation != table_generation(t->version)) {
+        return (struct stats_view){0};
+    }
     const struct ended_txn *end = &r->ended[k->writer % OUTCOMES_KEPT];
     if (k->stats != NULL) {
         k->stats->refs++;

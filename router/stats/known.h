@@ -14,7 +14,7 @@
 /* Not to be held over a park: it goes with its table. */
 struct known {
     UT_hash_handle hh;
-    uint32_t table;
+    uint32_t table, generation; /* metadata/table_ids.h */
     bool is_loaded; /* `stats` is what the metadata has, or newer */
     struct table_stats *stats;
     bool is_glance;
@@ -64,6 +64,8 @@ static inline bool known_is_outgrown(const struct known *k)
 struct known *known_find(const struct stats *s, uint32_t table);
 /* Makes it if need be, and reads what the metadata has. */
 struct known *known_get(struct stats *s, uint32_t table);
+/* The same, and it forgets what is known of earlier tables with that id. */
+struct known *known_of(struct stats *s, const Sherd__V1__TableDesc *t);
 /* Takes the statistics, which may be NULL. */
 void known_set(struct stats *s, struct known *k, struct table_stats *stats);
 /* The revision of the key; 0: it is not there. */

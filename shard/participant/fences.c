@@ -6,8 +6,8 @@
  *
  * Invariants
  *  1 A request for an id up to the horizon is served only if a copy of the metadata, at that revision
- *    or a later one, has the id in use. An id never comes back into use, so a request that a deleted
- *    fence would have refused is still refused, however late it arrives.
+ *    or a later one, has the id in use. An id comes back only in a later generation, whose versions
+ *    the request lacks. So what a deleted fence would have refused is still refused, however late.
  *  2 A fence stays while a workspace has used its table, because the commit is checked against it.
  *  3 Requests for an unpublished table are exempt from 1. A late one can only open a new workspace,
  *    which nobody commits: the creating transaction sends all its writes before it begins to commit.
@@ -38,20 +38,20 @@ enum {
 
 struct listed_id {
     UT_hash_handle hh;
-    uint32_t id;
+    uint32_t id, generation;
 };
 
-static bool has_id(const struct listed_id *set, uint32_t id)
+static struct listed_id *find_id(struct listed_id *set, uint32_t id)
 {
-    const struct listed_id *x = NULL;
+    struct listed_id *x = NULL;
     HASH_FIND(hh, set, &id, sizeof(id), x);
-    return x != NULL;
+    return x;
 }
 
 static void add_id(void *ctx, uint32_t id)
 {
     struct listed_id **set = ctx;
-    if (!has_id(*set, id)) {
+    if (find_id(*set, id) == NULL) {
         struct listed_id *x = MEM_NEW(struct listed_id);
         x->id = id;
         HASH_ADD(hh, *set, id, sizeof(x->id), x);
@@ -80,10 +80,12 @@ bool fences_doubt_table(const struct part *p, uint32_t table_id, uint64_t versio
 {
     const struct shard_state *state = p->state;
     if (table_id > state->horizon || table_id < CATALOG_FIRST_ID ||
-        version == TABLE_VERSION_UNPUBLISHED || bug_on(BUG_FENCE_NO_HORIZON)) {
+        table_version_is_unpublished(version) || bug_on(BUG_FENCE_NO_HORIZON)) {
         return false;
     }
-    if (p->fences.in_use_at == state->horizon_revision && has_id(p->fences.in_use, table_id)) {
+    const struct listed_id *in_use = find_id(p->fences.in_use, table_id);
+    if (p->fences.in_use_at == state->horizon_revision && in_use != NULL &&
+        in_use->generation <= table_generation(version)) {
         return false;
     }
     return p->env->meta == NULL || !meta_get(p->env->meta, slice_str(META_KEY_SHOWN), NULL, NULL);
@@ -107,7 +109,10 @@ static struct status *note_if_in_use(struct part *p, uint32_t table_id)
         p->fences.in_use_at = p->state->horizon_revision;
     }
     if (meta_has_table(p->env->meta, table_id)) {
+        uint64_t version = 0;
+        TRY(meta_table_version(p->env->meta, table_id, &version));
         add_id(&p->fences.in_use, table_id);
+        find_id(p->fences.in_use, table_id)->generation = table_generation(version);
         return NULL;
     }
     return meta_each_reserved_id(p->env->meta, add_id, &p->fences.in_use);
@@ -203,7 +208,7 @@ static struct status *delete_unused(const struct part *p, struct reader *fences,
     for (int i = 0; st == NULL && i < RECORDS_AN_ENTRY && reader_left(fences) > 0; i++) {
         uint32_t fence_id = read_u32(fences);
         uint32_t table_id = state_table_of(fence_id);
-        if (table_id >= CATALOG_FIRST_ID && !has_id(kept, table_id) &&
+        if (table_id >= CATALOG_FIRST_ID && find_id(kept, table_id) == NULL &&
             !meta_has_table(p->env->meta, table_id)) {
             state_key_u32(&key, p->env->shard_id, 'F', fence_id);
             entry_delete(entry, buf_slice(&key));

@@ -7,6 +7,7 @@
 #include "ddl/binding.h"
 #include "ddl/drop_objects.h"
 #include "ddl/table/alter.h"
+#include "ddl/table/temporary.h"
 #include "ddl/type/type.h"
 #include "plan/pnode.h"
 
@@ -168,7 +169,7 @@ struct status *ddl_create_policy(struct ddl *d, const PgQuery__CreatePolicyStmt 
     TRY(set_roles(d, p, s->roles, s->n_roles));
     TRY(set_conditions(d, t, p, s->qual, s->with_check));
     TRY(name_is_free(t, p->name));
-    TRY(ddl_allocate(d, 1, &p->oid));
+    TRY(allocate_in_schema(d, t->schema_id, TEMPORARY_PART, &p->oid));
     size_t size = sizeof(Sherd__V1__PolicyDesc *) * t->n_policies;
     t->policies = arena_grow(d->a, t->policies, size, size + sizeof(Sherd__V1__PolicyDesc *));
     t->policies[t->n_policies++] = p;

@@ -15,6 +15,7 @@
 #include "catalog/notify_table.h"
 #include "metadata/bases.h"
 #include "schema/ranges.h"
+#include "schema/wipe_ranges.h"
 #include "sql/layer.h"
 
 #include <stdlib.h>
@@ -191,12 +192,14 @@ static struct status *fence_dropped(struct ddl *d, struct wipe_list all)
     struct table_spans *tables = ARENA_ARRAY(d->a, struct table_spans, all.n + 1);
     size_t count = 0;
     for (size_t i = 0; i < all.n; i++) {
-        if (all.v[i]->index_to == 0 && all.v[i]->table_id != 0) { /* 0: only ranges, of a standby */
-            tables[count++] = spans_of(d->a, all.v[i]);
+        uint64_t version = wipe_fence_version(all.v[i]);
+        if (version != 0) {
+            tables[count] = spans_of(d->a, all.v[i]);
+            tables[count++].version = version;
         }
     }
-    return ranges_fence_tables(&(struct range_caller){d->f, d->router, d->a, false, 0}, tables,
-                               count, UINT64_MAX);
+    return ranges_fence_locked(&(struct range_caller){d->f, d->router, d->a, false, 0}, tables,
+                               count, NULL);
 }
 
 static struct status *wipe_now(struct ddl *d, struct wipe_list due)

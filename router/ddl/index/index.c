@@ -22,6 +22,7 @@
 #include "ddl/ddl.h"
 #include "ddl/rows.h"
 #include "ddl/table/constraints.h"
+#include "ddl/table/temporary.h"
 #include "ddl/table/virtual.h"
 #include "txn/tenant_share.h"
 
@@ -420,7 +421,8 @@ struct status *ddl_create_index(struct ddl *d, const PgQuery__IndexStmt *s)
         return status_sql(ALREADY_EXISTS, "42P07", "relation \"%s\" already exists", s->idxname);
     }
     TRY(txn_may_grow(d->f, d->x->txn, t->id, 0, 0));
-    bool is_online = is_alone(d, t), is_empty = false;
+    /* A temporary table has no other writers. Its ids need the transaction (temporary_ids.h). */
+    bool is_online = is_alone(d, t) && !table_is_temporary(d, t), is_empty = false;
     if (is_online) {
         TRY(await_turn_beside_writers(d, t, d->locking.mode));
     }
@@ -436,7 +438,7 @@ struct status *ddl_create_index(struct ddl *d, const PgQuery__IndexStmt *s)
     TRY(index_predicate(d, t, s->where_clause, ix));
     TRY(index_including(d, t, s->n_index_including_params, s->index_including_params, ix));
     uint32_t oid;
-    TRY(ddl_allocate(d, 1, &oid));
+    TRY(allocate_in_schema(d, t->schema_id, TEMPORARY_PART, &oid));
     ix->oid = oid;
     PgQuery__Constraint when = PG_QUERY__CONSTRAINT__INIT;
     when.deferrable = s->deferrable;

@@ -9,6 +9,7 @@
 #include "ddl/literals.h"
 #include "ddl/table/constraints.h"
 #include "ddl/table/not_null.h"
+#include "ddl/table/temporary.h"
 #include "partition.h"
 
 #define AT(x) PG_QUERY__ALTER_TABLE_TYPE__AT_##x
@@ -339,7 +340,7 @@ struct status *inherit_copy_check(struct ddl *d, Sherd__V1__TableDesc *t,
                              "Constraint \"%s\" contains a whole-row reference.", from->name);
     }
     TRY(st);
-    TRY(ddl_allocate(d, 1, &oid));
+    TRY(allocate_in_schema(d, t->schema_id, TEMPORARY_PART, &oid));
     Sherd__V1__ConstraintDesc *k = *out = add_constraint(d, t);
     *k = *from;
     k->oid = oid;

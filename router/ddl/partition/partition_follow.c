@@ -1,5 +1,6 @@
 /* Partitions follow the indexes and constraints of their parent: see partition.h. */
 #include "ddl/binding.h"
+#include "ddl/table/temporary.h"
 #include "partition.h"
 
 #include "analyze/analyze.h"
@@ -282,7 +283,7 @@ static struct status *follow_constraint(struct ddl *d, const Sherd__V1__TableDes
         for (int n = 1; find_constraint(t, wanted.name) != NULL; n++) {
             wanted.name = arena_printf(d->a, "%.55s%d", above->name, n);
         }
-        TRY(ddl_allocate(d, 1, &wanted.oid));
+        TRY(allocate_in_schema(d, t->schema_id, TEMPORARY_PART, &wanted.oid));
         if (above->ref_table_id != 0) {
             TRY(lock_referenced(d, above->ref_table_id));
         }

@@ -19,6 +19,7 @@
 #include "analyze/view.h"
 #include "base/check.h"
 #include "not_null.h"
+#include "temporary.h"
 #include "tuning.h"
 #include "virtual.h"
 
@@ -68,7 +69,7 @@ struct status *sequence_for(struct ddl *d, const Sherd__V1__TableDesc *t,
                             Sherd__V1__ColumnDesc *col, size_t n, PgQuery__Node **options)
 {
     uint32_t id;
-    TRY(ddl_allocate(d, 1, &id));
+    TRY(allocate_in_schema(d, t->schema_id, TEMPORARY_SEQUENCE, &id));
     Sherd__V1__SequenceDesc *q = ARENA_NEW(d->a, Sherd__V1__SequenceDesc);
     sherd__v1__sequence_desc__init(q);
     q->id = id;

@@ -1,4 +1,4 @@
-/* CREATE TABLE: columns and constraints. The primary key is index 1. */
+/* CREATE TABLE: columns and constraints. The primary key is the first index. */
 #include "constraints.h"
 #include "ddl/access/access.h"
 #include "ddl/access/permit.h"
@@ -34,6 +34,11 @@
 #include <strings.h>
 
 /* ---- keys ---- */
+
+static uint32_t first_index_id(const Sherd__V1__TableDesc *t)
+{
+    return generation_first_index(table_generation(t->version)) + PRIMARY_INDEX_ID;
+}
 
 struct status *check_key_type(const Sherd__V1__ColumnDesc *c)
 {
@@ -97,7 +102,7 @@ static struct status *claim_index_name(struct ddl *d, const Sherd__V1__TableDesc
         ix->name = choose_name(d, t->schema_id, t->name, names, label);
     }
     uint32_t oid;
-    TRY(ddl_allocate(d, 1, &oid));
+    TRY(allocate_in_schema(d, t->schema_id, TEMPORARY_PART, &oid));
     ix->oid = oid;
     struct slice key = key_rel_name(d, t->database_id, t->schema_id, ix->name);
     ddl_must_not_exist(d, key);
@@ -123,7 +128,7 @@ static struct status *key_constraint(struct ddl *d, Sherd__V1__TableDesc *t,
     ix->primary = is_primary && ix->unique;
     ix->primary_later = is_primary && !ix->unique;
     ix->constraint = true;
-    ix->index_id = ix->primary ? PRIMARY_INDEX_ID : t->next_index_id++;
+    ix->index_id = ix->primary ? first_index_id(t) : t->next_index_id++;
     TRY(set_nulls_not_distinct(d, ix, c->nulls_not_distinct));
     TRY(check_index_options(d, "", c->n_options, c->options));
     tuning_merge(d, c->n_options, c->options, false, &ix->n_options, &ix->options);
@@ -440,7 +445,7 @@ static struct status *foreign_key(struct ddl *d, Sherd__V1__TableDesc *t,
         TRY(warn_unless_strict(&d->x->env, st));
     }
     uint32_t oid;
-    TRY(ddl_allocate(d, 1, &oid));
+    TRY(allocate_in_schema(d, t->schema_id, TEMPORARY_PART, &oid));
     Sherd__V1__ConstraintDesc *out = add_constraint(d, t);
     *out = k;
     out->oid = oid;
@@ -540,7 +545,7 @@ static struct status *check_constraint(struct ddl *d, Sherd__V1__TableDesc *t,
     TRY(expr_text(d, t->name, c->raw_expr, &sql));
     TRY(literals_fix(d, t, TYPE_BOOL, &sql));
     uint32_t oid;
-    TRY(ddl_allocate(d, 1, &oid));
+    TRY(allocate_in_schema(d, t->schema_id, TEMPORARY_PART, &oid));
     Sherd__V1__ConstraintDesc *k = add_constraint(d, t);
     k->oid = oid;
     k->kind = SHERD__V1__CONSTRAINT_KIND__CONSTRAINT_CHECK;
@@ -586,10 +591,10 @@ static struct status *hidden_key(struct ddl *d, Sherd__V1__TableDesc *t)
     c->not_null = true;
     t->hidden_primary_key = true;
     Sherd__V1__IndexDesc *ix = add_index(d, t);
-    ix->index_id = PRIMARY_INDEX_ID;
+    ix->index_id = first_index_id(t);
     ix->primary = ix->unique = true;
     uint32_t oid;
-    TRY(ddl_allocate(d, 1, &oid));
+    TRY(allocate_in_schema(d, t->schema_id, TEMPORARY_PART, &oid));
     ix->oid = oid;
     ix->name = arena_printf(d->a, "%.50s_rowid", t->name); /* not a name of the schema */
     ix->n_columns = 1;
@@ -776,12 +781,12 @@ struct status *ddl_create_table(struct ddl *d, const PgQuery__CreateStmt *s)
     TRY(type_refuse_taken(d, schema, name));
     Sherd__V1__TableDesc *t = ARENA_NEW(d->a, Sherd__V1__TableDesc);
     sherd__v1__table_desc__init(t);
-    TRY(ddl_allocate(d, 1, &t->id));
     t->database_id = d->x->env.database_id;
     t->schema_id = schema;
+    TRY(allocate_table(d, t));
     t->name = arena_strdup(d->a, name);
     t->owner = arena_strndup(d->a, d->x->env.user.data, d->x->env.user.len);
-    t->next_index_id = PRIMARY_INDEX_ID + 1;
+    t->next_index_id = first_index_id(t) + 1;
     t->on_commit = s->oncommit == PG_QUERY__ON_COMMIT_ACTION__ONCOMMIT_DELETE_ROWS
                        ? ON_COMMIT_DELETE
                    : s->oncommit == PG_QUERY__ON_COMMIT_ACTION__ONCOMMIT_DROP ? ON_COMMIT_DROP
@@ -820,7 +825,6 @@ struct status *ddl_create_table(struct ddl *d, const PgQuery__CreateStmt *s)
     TRY(check_expressions(d, t, s));
     TRY(ttl_take_options(d, t));
     TRY(s->partspec != NULL ? partition_key_from_def(d, t, s->partspec) : NULL);
-    t->version = TABLE_VERSION_UNPUBLISHED;
     ddl_put(d, key_id4(d, "table/", t->id), t);
     TRY(sharding_request_anew(d, t));
     TRY(ddl_apply(d));

@@ -15,6 +15,7 @@
 #include "not_null.h"
 #include "router_internal.h"
 #include "statistics.h"
+#include "temporary.h"
 
 #include <inttypes.h>
 
@@ -190,7 +191,7 @@ struct status *like_constraints(struct ddl *d, Sherd__V1__TableDesc *t,
         const Sherd__V1__ConstraintDesc *from = src->constraints[i];
         if (from->kind == SHERD__V1__CONSTRAINT_KIND__CONSTRAINT_CHECK) {
             uint32_t oid;
-            TRY(ddl_allocate(d, 1, &oid));
+            TRY(allocate_in_schema(d, t->schema_id, TEMPORARY_PART, &oid));
             Sherd__V1__ConstraintDesc *k = add_constraint(d, t);
             *k = *from;
             k->oid = oid;
@@ -252,7 +253,7 @@ struct status *like_index(struct ddl *d, const Sherd__V1__TableDesc *old,
                            : ix->constraint                ? "key"
                                                            : "idx");
 
-    TRY(ddl_allocate(d, 1, out_oid));
+    TRY(allocate_in_schema(d, t->schema_id, TEMPORARY_PART, out_oid));
     ix->oid = *out_oid;
 
     ix->usable_from = ix->parent_oid = 0;

@@ -18,6 +18,7 @@
 #include "not_null.h"
 #include "reshard.h"
 #include "router_internal.h"
+#include "temporary.h"
 #include "using_index.h"
 
 #include "analyze/large_use.h"
@@ -546,7 +547,7 @@ struct status *unkey(struct ddl *d, const Sherd__V1__TableDesc *t)
     Sherd__V1__TableDesc *fresh;
     uint32_t oid;
     TRY(copy_table(d, t, &fresh));
-    TRY(ddl_allocate(d, 1, &oid));
+    TRY(allocate_in_schema(d, t->schema_id, TEMPORARY_PART, &oid));
     Sherd__V1__IndexDesc *pk = fresh->indexes[0];
     Sherd__V1__ColumnDesc *c =
         t->partition_key != NULL ? find_column(fresh, "sherd_rowid") : add_column(d, fresh);

@@ -12,6 +12,7 @@
 #include "print/print.h"
 #include "router_internal.h"
 #include "sql/array.h"
+#include "temporary.h"
 #include "tuning.h"
 #include "virtual.h"
 
@@ -231,7 +232,7 @@ static struct status *add(struct ddl *d, const Sherd__V1__TableDesc *old,
                           Sherd__V1__StatisticsDesc *s)
 {
     Sherd__V1__TableDesc *t;
-    TRY(ddl_allocate(d, 1, &s->oid));
+    TRY(allocate_in_schema(d, old->schema_id, TEMPORARY_PART, &s->oid));
     TRY(copy_table(d, old, &t));
     size_t size = sizeof(Sherd__V1__StatisticsDesc *) * t->n_statistics;
     t->statistics =

@@ -14,6 +14,7 @@
 
 #include "base/log.h"
 #include "base/mem.h"
+#include "metadata/table_ids.h"
 
 #include "sherd/v1/standby.pb-c.h"
 
@@ -28,9 +29,12 @@ struct status *temporary_schema(struct ddl *d, uint32_t *out)
         *out = env->temp_schema;
         return NULL;
     }
-    uint32_t id;
     TRY(database_lock_await(d->f, d->schema, env->database_id));
-    TRY(ddl_allocate(d, 1, &id));
+    struct temporary_id taken = {.id = env->temp_schema};
+    if (!temporary_ids_retake_schema(d->schema, taken.id)) {
+        TRY(temporary_ids_take(d->f, d->schema, TEMPORARY_SCHEMA, &taken));
+    }
+    uint32_t id = taken.id;
     Sherd__V1__SchemaDesc *s =
         schema_put(d, id, env->database_id, arena_printf(d->a, "pg_temp_%u", id),
                    arena_strndup(d->a, env->user.data, env->user.len));
@@ -41,6 +45,33 @@ struct status *temporary_schema(struct ddl *d, uint32_t *out)
     ddl_hooks(d)->session.use_temporary(env->session, id, false);
     d->x->env.temp_schema = id;
     *out = id;
+    return NULL;
+}
+
+static struct status *allocate(struct ddl *d, uint32_t schema_id, enum temporary_kind kind,
+                               struct temporary_id *out)
+{
+    *out = (struct temporary_id){0};
+    return d->x != NULL && d->schema != NULL && schema_id == d->x->env.temp_schema
+               ? temporary_ids_take(d->f, d->schema, kind, out)
+               : ddl_allocate(d, 1, &out->id);
+}
+
+struct status *allocate_in_schema(struct ddl *d, uint32_t schema_id, enum temporary_kind kind,
+                                  uint32_t *out_id)
+{
+    struct temporary_id taken;
+    TRY(allocate(d, schema_id, kind, &taken));
+    *out_id = taken.id;
+    return NULL;
+}
+
+struct status *allocate_table(struct ddl *d, Sherd__V1__TableDesc *t)
+{
+    struct temporary_id taken;
+    TRY(allocate(d, t->schema_id, TEMPORARY_TABLE, &taken));
+    t->id = taken.id;
+    t->version = generation_first_version(taken.generation);
     return NULL;
 }
 
@@ -191,6 +222,7 @@ static void drop_fiber(struct fiber *f, void *arg)
         struct status *st = drop(f, r, a, x->schema_id);
         arena_destroy(a);
         if (st == NULL) {
+            temporary_ids_release_schema(r, x->schema_id);
             break;
         }
         LOGD("ddl", "dropping the temporary schema %u: %s", x->schema_id, st->message);

@@ -5,6 +5,7 @@
 #include "base/fiber.h"
 #include "base/status.h"
 #include "metadata/catalog.h"
+#include "schema/temporary_ids.h"
 
 struct ddl;
 struct exec;
@@ -12,7 +13,12 @@ struct router;
 
 /* The session's schema for them, made with the first. */
 struct status *temporary_schema(struct ddl *d, uint32_t *out) STATUS_MUST_CHECK;
-/* Drops such a schema with all in it, in the background. */
+/* The id for a new object in the schema. If that is the session's temporary one, the id may have been used before. */
+struct status *allocate_in_schema(struct ddl *d, uint32_t schema_id, enum temporary_kind kind,
+                                  uint32_t *out_id) STATUS_MUST_CHECK;
+/* The same for a table or a view, whose schema is set. It also gives t its first version. */
+struct status *allocate_table(struct ddl *d, Sherd__V1__TableDesc *t) STATUS_MUST_CHECK;
+/* Drops a temporary schema with all in it, in the background. Its session must not name it again. */
 void temporary_drop(struct router *r, uint32_t schema_id);
 /* The temp_node of a schema that a standby has copied, whose session is in the other site. */
 #define TEMPORARY_OF_OTHER_SITE UINT64_MAX

@@ -9,6 +9,7 @@
 #include "ddl/drop_objects.h"
 #include "ddl/partition/partition.h"
 #include "ddl/table/alter.h"
+#include "ddl/table/temporary.h"
 #include "ddl/type/type.h"
 
 #include <stdlib.h>
@@ -121,7 +122,7 @@ struct status *trigger_add(struct ddl *d, uint32_t table_id, const Sherd__V1__Tr
         comments_forget(d, CLASS_EXTENSION_TIES, oid, 0); /* as in PostgreSQL */
     } else {
         size_t size = sizeof(Sherd__V1__TriggerDesc *);
-        TRY(ddl_allocate(d, wanted->constraint_oid != 0 ? 2 : 1, &oid));
+        TRY(allocate_in_schema(d, t->schema_id, TEMPORARY_PART, &oid));
         t->triggers = (Sherd__V1__TriggerDesc **)arena_grow(
             d->a, (void *)t->triggers, size * t->n_triggers, size * (t->n_triggers + 1));
         trigger = t->triggers[t->n_triggers++] = ARENA_NEW(d->a, Sherd__V1__TriggerDesc);
@@ -131,7 +132,9 @@ struct status *trigger_add(struct ddl *d, uint32_t table_id, const Sherd__V1__Tr
     }
     *trigger = *wanted;
     trigger->oid = oid;
-    trigger->constraint_oid = wanted->constraint_oid != 0 ? oid + 1 : 0;
+    if (wanted->constraint_oid != 0) {
+        TRY(allocate_in_schema(d, t->schema_id, TEMPORARY_PART, &trigger->constraint_oid));
+    }
     TRY(commit_triggers(d, t));
 
     if ((trigger->flags & TRIGGER_ROW) == 0) { /* It may have replaced a row trigger. */

@@ -6,6 +6,7 @@
 
 #include "ddl/access/calls.h"
 #include "ddl/package/members.h"
+#include "ddl/table/temporary.h"
 #include "ddl/type/row_type.h"
 #include "ddl/type/type.h"
 
@@ -14,7 +15,6 @@
 
 #include "base/check.h"
 #include "catalog/system.h"
-#include "metadata/table_ids.h"
 #include "ddl/binding.h"
 #include "ddl/extension.h"
 #include "ddl/type/collations.h"
@@ -293,17 +293,17 @@ struct status *ddl_create_view(struct ddl *d, const PgQuery__ViewStmt *s)
                                 s->view->relname);
     }
     TRY(type_refuse_taken(d, schema, t->name));
-    uint32_t id = is_view ? old->id : 0;
     if (is_view) {
         TRY(member_check_relation(d, schema, old->name));
         TRY(check_replacement(d, old, t));
+        t->id = old->id;
+        t->version = old->version;
     } else {
-        TRY(ddl_allocate(d, 1, &id));
+        TRY(allocate_table(d, t));
     }
-    t->id = id;
+    uint32_t id = t->id;
     t->database_id = d->x->env.database_id;
     t->owner = is_view ? old->owner : t->owner;
-    t->version = is_view ? old->version : TABLE_VERSION_UNPUBLISHED;
     if (is_view) {
         t->n_triggers = old->n_triggers;
         t->triggers = old->triggers;

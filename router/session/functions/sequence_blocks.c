@@ -10,6 +10,7 @@
 #include "schema/catalog_lease.h"
 #include "schema/change.h"
 #include "schema/table_users.h"
+#include "schema/temporary_ids.h"
 #include "sequence_recall.h"
 
 #include <math.h>
@@ -290,7 +291,11 @@ struct status *sequence_blocks_set(struct fiber *f, struct router *r,
 {
     uint64_t before = generation_of(r);
     Sherd__V1__MetaSequenceReply reply;
-    TRY(meta_sequence(f, r->meta, q, &reply));
+    struct status *st = meta_sequence(f, r->meta, q, &reply);
+    if (st != NULL) { /* It may still arrive. */
+        temporary_ids_forget(r, (uint32_t)q->sequence_id);
+        return st;
+    }
     struct shared_sequence *s = sequence_block_of(r, q->sequence_id)->shared;
     pthread_mutex_lock(&s->lock);
     void_values(s);

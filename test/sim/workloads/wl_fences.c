@@ -4,23 +4,27 @@
  *
  * Clients create and drop tables, ask the shards to collect garbage, and split and merge them at
  * those tables. They also play the network: they send the reads, writes and fences that a router may
- * have sent long ago, to leaders and to followers.
+ * have sent long ago, to leaders and to followers. The ids of temporary tables return at once, and each such
+ * table must have exactly its own rows.
  */
 #include "rows.h"
 #include "workload.h"
 
 #include "base/scoped.h"
 #include "metadata/jobs.h"
+#include "metadata/table_ids.h"
 #include "router_internal.h"
+#include "schema/temporary_ids.h"
+#include "schema/wipe_ranges.h"
 #include "sql/fragment.h"
 
-enum { TABLES_MAX = 80, SPLITS_MAX = 6, FIRST_VERSION = 1 };
+enum { TABLES_MAX = 80, BRIEF_TABLES_MAX = 200, SPLITS_MAX = 6, FIRST_VERSION = 1 };
 
 static struct table {
     uint32_t id;
     enum { TABLE_UNSURE, TABLE_LIVE, TABLE_DROPPED } state;
 } tables[TABLES_MAX];
-static int table_count, split_count;
+static int table_count, brief_count, split_count;
 
 /* Mostly a recent one. NULL if that one is in another state. */
 static struct table *draw_table(unsigned state)
@@ -178,7 +182,7 @@ static void drop_table(struct fiber *f, struct client *c)
 }
 
 /* Other nodes learn of a temporary table's end only when they ask, so their catalogs lag. */
-static void use_temporary_table(struct fiber *f, struct client *c)
+static void drop_temporary_table(struct fiber *f, struct client *c)
 {
     struct table *t = create(f, c, "TEMP");
     if (t == NULL) {
@@ -193,6 +197,80 @@ static void use_temporary_table(struct fiber *f, struct client *c)
             collect(f, c, t);
             expect_refused(f, c, t);
         }
+    }
+}
+
+/* Each row has the table's number. The last count may use an index. */
+static struct status *fill_and_check(struct fiber *f, struct client *c, int n, int count)
+{
+    struct sql_result r;
+    TRY(sql(f, c, NULL, "INSERT INTO b%d (n) VALUES (%d)", n, n));
+    TRY(below(2) == 0 ? fiber_sleep(f, ms_to_ns(below(300))) : NULL);
+    TRY(sql(f, c, &r,
+            "SELECT count(*), count(*) FILTER (WHERE n = %d), (SELECT count(*) FROM b%d "
+            "WHERE n > 0) FROM b%d",
+            n, n, n));
+    for (int i = 0; i < 3; i++) {
+        if (sql_int(&r, 0, i) != count) {
+            cluster_fail(&world.cluster, "temporary table b%d has %d rows by count %d, not %d", n,
+                         (int)sql_int(&r, 0, i), i, count);
+        }
+    }
+    return NULL;
+}
+
+/* Sends once more what has ended the previous table with this one's id. */
+static struct status *send_late_wipe(struct fiber *f, struct client *c, int n)
+{
+    struct sql_result r;
+    TRY(sql(f, c, &r, "SELECT 'b%d'::regclass::oid", n));
+    Sherd__V1__TableDesc old = {.id = (uint32_t)sql_int(&r, 0, 0)};
+    TRY(meta_table_version(c->node->meta, old.id, &old.version));
+    if (table_generation(old.version) == 0) {
+        return NULL;
+    }
+    old.version = generation_first_version(table_generation(old.version) - 1);
+    Sherd__V1__SchemaWipe w;
+    wipe_init_generation(c->arena, &w, &old);
+    Sherd__V1__FenceRequest fence = SHERD__V1__FENCE_REQUEST__INIT;
+    Sherd__V1__WipeRequest wipe = SHERD__V1__WIPE_REQUEST__INIT;
+    fence.shard_id = wipe.shard_id = shard_of(c, &(struct table){.id = old.id});
+    fence.table_id = old.id;
+    fence.version = wipe_fence_version(&w);
+    wipe.ranges = w.ranges;
+    wipe.n_ranges = w.n_ranges;
+    call_shard(f, c, fence.shard_id, RPC_SHARD_FENCE, &fence);
+    call_shard(f, c, wipe.shard_id, RPC_SHARD_WIPE, &wipe);
+    return NULL;
+}
+
+static struct status *use_brief_table(struct fiber *f, struct client *c, int n)
+{
+    enum { DROP, DISCARD, ON_COMMIT, ROLLBACK, WAYS } way = below(WAYS);
+    bool is_in_block = way >= ON_COMMIT || below(2) == 0;
+    TRY(is_in_block ? sql(f, c, NULL, "BEGIN") : NULL);
+    TRY(sql(f, c, NULL, "CREATE TEMP TABLE b%d (id serial PRIMARY KEY, n int) %s", n,
+            way == ON_COMMIT ? "ON COMMIT DROP" : ""));
+    TRY(fill_and_check(f, c, n, 1));
+    TRY(sql(f, c, NULL, "CREATE INDEX ON b%d (n)", n));
+    TRY(fill_and_check(f, c, n, 2));
+    TRY(is_in_block ? sql(f, c, NULL, way == ROLLBACK ? "ROLLBACK" : "COMMIT") : NULL);
+    if (way >= ON_COMMIT) {
+        return NULL;
+    }
+    TRY(send_late_wipe(f, c, n));
+    TRY(fill_and_check(f, c, n, 3));
+    return way == DROP ? sql(f, c, NULL, "DROP TABLE b%d", n) : sql(f, c, NULL, "DISCARD TEMP");
+}
+
+static void use_temporary_table(struct fiber *f, struct client *c)
+{
+    temporary_ids_set_delay(c->node->router, 0);
+    if (below(3) == 0) {
+        drop_temporary_table(f, c);
+    } else if (world_may(brief_count, BRIEF_TABLES_MAX)) {
+        client_begin(f, c);
+        world_outcome(use_brief_table(f, c, ++brief_count));
     }
 }
 
@@ -258,7 +336,7 @@ const struct workload workload_fences = {"fences",
                                          setup,
                                          {{3, create_table},
                                           {2, drop_table},
-                                          {2, use_temporary_table},
+                                          {5, use_temporary_table},
                                           {2, collect_garbage},
                                           {3, send_late_requests},
                                           {1, split_or_merge},

@@ -1,6 +1,7 @@
 /* Fences that are joined or deleted take few records, and refuse the same. */
 #include "cmocka_all.h"
 
+#include "api/pb.h"
 #include "base/scoped.h"
 #include "metadata/catalog.h"
 #include "metadata/table_ids.h"
@@ -21,6 +22,22 @@ bool meta_has_table(struct meta_client *c, uint32_t id)
 {
     (void)c;
     return id == TABLE;
+}
+
+static struct shard_state
+    *split_by_look_up; /* It ends at "m" afterwards, as if the look-up had waited. */
+
+struct status *meta_table_version(struct meta_client *c, uint32_t id, uint64_t *out_version)
+{
+    (void)c;
+    if (split_by_look_up != NULL) {
+        buf_clear(&split_by_look_up->end);
+        buf_put_u8(&split_by_look_up->end, 'm');
+        split_by_look_up->epoch++;
+        split_by_look_up = NULL;
+    }
+    *out_version = id == TABLE;
+    return NULL;
 }
 
 struct status *meta_each_reserved_id(struct meta_client *c, void (*fn)(void *ctx, uint32_t id),
@@ -141,12 +158,45 @@ static void a_waiting_read_in_a_workspace_meets_a_new_fence(void **state)
     call_free(&read);
 }
 
+static void write_beyond_split(struct fiber *f, void *arg)
+{
+    struct world *w = arg;
+    Sherd__V1__TxnId id = SHERD__V1__TXN_ID__INIT;
+    Sherd__V1__TxnRef txn = SHERD__V1__TXN_REF__INIT;
+    Sherd__V1__KeyOp op = SHERD__V1__KEY_OP__INIT;
+    Sherd__V1__WriteRequest q = SHERD__V1__WRITE_REQUEST__INIT;
+    Sherd__V1__WriteReply reply = SHERD__V1__WRITE_REPLY__INIT;
+    id.incarnation = id.counter = 1;
+    txn.id = &id;
+    op.kind = SHERD__V1__OP_KIND__OP_PUT;
+    op.key = op.value = pb_bytes(slice_str("x"));
+    q.txn = &txn;
+    q.ops = (Sherd__V1__KeyOp *[]){&op};
+    q.n_ops = q.seq = q.schema_version = 1;
+    q.table_id = TABLE;
+    struct status *st = part_write(f, w->part, w->arena, &q, &reply);
+    assert_true(status_is(st, STATUS_MOVED));
+    assert_string_equal(st->message, "keys of another shard");
+    status_free(st);
+}
+
+static void a_write_notices_a_split_during_the_look_up_of_its_table(void **state)
+{
+    struct world *w = *state;
+    w->state->horizon = TABLE + 1;
+    w->state->horizon_revision = 1;
+    split_by_look_up = w->state;
+    world_run(w, write_beyond_split, w);
+    assert_null(split_by_look_up);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         WORLD_TEST(fences_of_old_routers_are_joined),
         WORLD_TEST(a_waiting_read_survives_the_deletion_of_other_fences),
         WORLD_TEST(a_waiting_read_in_a_workspace_meets_a_new_fence),
+        WORLD_TEST(a_write_notices_a_split_during_the_look_up_of_its_table),
         WORLD_TEST(nothing_is_joined_before_the_upgrade_is_finished),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
