@@ -1,6 +1,6 @@
 cmake_minimum_required(VERSION 4.4)
 project(sherd VERSION 1.0.0 LANGUAGES C CXX)
-set(SHERD_VERSION ${PROJECT_VERSION}-rc.1)
+set(SHERD_VERSION ${PROJECT_VERSION}-rc.2)
 
 list(APPEND CMAKE_MODULE_PATH ${CMAKE_SOURCE_DIR}/cmake)
 include(sherd)

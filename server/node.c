@@ -52,6 +52,7 @@
 #include "replication/witness.h"
 #include "router/history.h"
 #include "sql/spatial/versions.h"
+#include "store_folders.h"
 #include "verdict/verdict.h"
 #include "witness.h"
 
@@ -228,6 +229,7 @@ static void heartbeat_fiber(struct fiber *f, void *arg)
     struct node *n = arg;
     struct meta_reports reports = {0};
     struct clock_exchange clock = {};
+    struct folder_ids folders = {};
     struct cores_use cores = {0};
     while (!n->is_stopping) {
         struct arena *a = arena_create(0);
@@ -294,6 +296,7 @@ static void heartbeat_fiber(struct fiber *f, void *arg)
         gate_open(&n->heartbeat_tried);
         quorum_watch(n);
         rejoin_watch_log(n);
+        store_folders_watch(n->config->data_dir, &folders);
         node_stores_share_cache(n);
         log_sweep_consider(n);
         arena_destroy(a);

@@ -1,6 +1,7 @@
 /* See store_folders.h. */
 #include "store_folders.h"
 
+#include "base/check.h"
 #include "base/disk/file.h"
 #include "base/disk/small_file.h"
 #include "base/scoped.h"
@@ -303,4 +304,24 @@ struct status *store_folders_note_mounts(const char *data_dir)
     TRY(read_mounts(path, a, &noted));
     return strcmp(noted, points) == 0 ? NULL
                                       : small_file_put(data_dir, MOUNTS_FILE, slice_str(points));
+}
+
+void store_folders_watch(const char *data_dir, struct folder_ids *io)
+{
+    SCOPED_ARENA(a);
+    for (unsigned i = 0; i < sizeof(io->inode) / sizeof(*io->inode); i++) {
+        const char *path = store_folder_path(a, data_dir, i);
+        struct stat now;
+        if (stat(path, &now) != 0) { /* No file can be made there, so the store itself notices. */
+            continue;
+        }
+        if (io->inode[i] != 0 && (io->device[i] != now.st_dev || io->inode[i] != now.st_ino)) {
+            fatal(
+                "\"%s\" has been replaced or unmounted while the server was running. Put the real "
+                "folder back, move any files from this one into it, and start the server",
+                path);
+        }
+        io->device[i] = now.st_dev;
+        io->inode[i] = now.st_ino;
+    }
 }

@@ -49,4 +49,10 @@ struct status *store_folders_check_mounts(const char *data_dir) STATUS_MUST_CHEC
 /* Updates the file `mounts`. The caller has the log store open, which keeps other processes out. */
 struct status *store_folders_note_mounts(const char *data_dir) STATUS_MUST_CHECK;
 
+struct folder_ids { /* of `raft/` and `state/`; zeroed until the first look */
+    uint64_t device[2], inode[2];
+};
+/* Ends the process if one of them has been replaced since the first look, as by "umount -l". */
+void store_folders_watch(const char *data_dir, struct folder_ids *io);
+
 #endif

@@ -1,6 +1,7 @@
 /* See base/files/shortage.h. The kernel has no event for the end of a shortage, so the waits poll. */
 #include "base/files/shortage.h"
 
+#include "base/disk/failed_read.h"
 #include "base/disk/space.h"
 #include "base/log.h"
 #include "base/loop/system_clock.h"
@@ -84,6 +85,11 @@ int shortage_scandir(const char *path, struct dirent ***out_names)
     do {
         count = scandir(path, out_names, NULL, NULL);
     } while (count < 0 && shortage_await(errno, "list a directory"));
+    if (count < 0) {
+        int error = errno;
+        disk_note_open(path, error);
+        errno = error;
+    }
     return count;
 }
 

@@ -213,10 +213,22 @@ struct Env : leveldb::EnvWrapper {
     {
         ldb_env_schedule(env, function, arg);
     }
+    /* The library's own takes a failed read for the end of the directory, and would skip the logs. */
     Status GetChildren(const std::string &dir, std::vector<std::string> *out) override
     {
-        return despite_shortage("list a directory",
-                                [&] { return EnvWrapper::GetChildren(dir, out); });
+        dirent **names = nullptr;
+        int count = shortage_scandir(dir.c_str(), &names);
+        out->clear();
+        if (count < 0) {
+            return errno == ENOENT ? Status::NotFound(dir, strerror(errno))
+                                   : Status::IOError(dir, strerror(errno));
+        }
+        for (int i = 0; i < count; i++) {
+            out->emplace_back(names[i]->d_name);
+            free(names[i]);
+        }
+        free(static_cast<void *>(names));
+        return {};
     }
     /* The inspection holds only while no other process can write, and the library locks first. */
     Status LockFile(const std::string &path, leveldb::FileLock **out) override

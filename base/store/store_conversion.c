@@ -94,6 +94,15 @@ static bool is_folder(const struct dirent *e, const char *path)
     return e->d_type != DT_REG && stat(path, &info) == 0 && S_ISDIR(info.st_mode);
 }
 
+/* A listing that ends early would give up a key that files still need. */
+static const struct dirent *next_entry(DIR *d, const char *dir, struct status **out_error)
+{
+    errno = 0;
+    const struct dirent *e = readdir(d);
+    *out_error = e == NULL && errno != 0 ? file_error("read", dir, errno) : NULL;
+    return e;
+}
+
 /* The folders come before the files. A staged table gets its name in the store before it loses that in
  * its stage, so in this order the walk meets at least one of the two. */
 /* NOLINTNEXTLINE(misc-no-recursion): FOLDER_DEPTH_MAX ends it. */
@@ -106,7 +115,7 @@ static struct status *walk(const char *dir, int depth, visit_fn visit, void *ctx
     struct status *st = NULL;
     for (int takes_files = 0; takes_files < 2; takes_files++) {
         rewinddir(d);
-        for (const struct dirent *e = readdir(d); e != NULL && st == NULL; e = readdir(d)) {
+        for (const struct dirent *e; st == NULL && (e = next_entry(d, dir, &st)) != NULL;) {
             if (e->d_name[0] == '.' || strcmp(e->d_name, "lost+found") == 0 ||
                 (depth == 0 && !is_folder_of_stores(e->d_name))) {
                 continue;

@@ -101,6 +101,12 @@ uint64_t meta_aged(struct meta_client *c, uint64_t age_ms)
     return clock_log_last(log).to >= last_step ? clock_log_aged(log, now_ts, age_ms) : 0;
 }
 
+bool meta_time_is_settled(struct meta_client *c)
+{
+    return cluster_clock_is_steady(c->loop) &&
+           meta_aged(c, 0) > clock_log_doubt(meta_clock_log(c)).settles_at;
+}
+
 /* The operator can vouch only for the clock that they see. It shows either the cluster's time, or an earlier
  * one that the leader holds off. Confirming that one must not count the steps ahead. */
 static struct status *write_confirmed(struct meta_client *c, struct slice log, uint64_t now_ts,

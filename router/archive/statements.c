@@ -14,6 +14,7 @@
 #include "base/catalog_memory.h"
 #include "metadata/cluster_time.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <strings.h>
 

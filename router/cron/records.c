@@ -9,6 +9,7 @@
 #include "catalog/extensions/cron_pattern.h"
 #include "catalog/row_ttl.h"
 #include "catalog/site.h"
+#include "metadata/cluster_time.h"
 #include "metadata/site.h"
 #include "router_shared.h"
 #include "session/settings/setting_rows.h"
@@ -449,7 +450,7 @@ static bool has_room(struct router *r, const struct job_info *job, bool is_switc
 
 static bool admits_job(struct router *r, const struct job_info *job)
 {
-    return (job->incarnation != 0 || cluster_clock_is_steady(r->loop)) && has_room(r, job, true);
+    return (job->incarnation != 0 || meta_time_is_settled(r->meta)) && has_room(r, job, true);
 }
 
 static bool admits_ttl(struct router *r, const struct job_info *job)

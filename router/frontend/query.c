@@ -464,6 +464,9 @@ static struct status *parse_message(struct fiber *f, struct conn *c, struct slic
     if (types != few) {
         mem_free(types);
     }
+    if (st != NULL && name[0] == '\0') { /* A later Bind must not run its predecessor. */
+        session_close_prepared(c->session, slice_str(name));
+    }
     TRY(st);
     put_message(&c->out, '1');
     return NULL;
@@ -956,6 +959,8 @@ void query_too_large(struct fiber *f, struct conn *c, const struct message *m)
         ready(c);
         break;
     case 'P':
+        session_close_prepared(c->session, slice_str(""));
+        [[fallthrough]];
     case 'B':
     case 'D':
     case 'E':

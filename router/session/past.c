@@ -136,7 +136,7 @@ struct status *past_moment_by(const struct session *s, struct slice clock_log, c
     } else if (form == PAST_AT) {
         TRY(clock_log_timestamp(clock_log, (int64_t)n, out));
     }
-    *out = max_u64(*out, 1);
+    *out = form == PAST_AGO || form == PAST_AT ? max_u64(*out, 1) : *out;
     return NULL;
 }
 

@@ -45,7 +45,8 @@ void clock_judge_cluster(const struct node *n, struct diagnosis *l)
     } else {
         diagnosis_add(l, CONDITION_CLOCK_JUMPED,
                       "the cluster's time is %s, of which %" PRId64
-                      " s have no second witness, so nothing expires by that time yet",
+                      " s have no second witness, so nothing expires by that time, and no "
+                      "scheduled job starts yet",
                       now, seconds);
     }
 }

@@ -39,6 +39,9 @@ uint64_t meta_age_ms(struct meta_client *c, uint64_t ts);
 /* The newest timestamp that is surely so old, or 0. What is given up by its age must ask this. */
 uint64_t meta_aged(struct meta_client *c, uint64_t age_ms);
 
+/* Whether the clocks agree, and the last step ahead has lasted or was confirmed. */
+bool meta_time_is_settled(struct meta_client *c);
+
 /* The operator says that this node's clock is right. It is for loop 0. */
 struct status *cluster_time_confirm(struct fiber *f, struct meta_client *c) STATUS_MUST_CHECK;
 

@@ -408,6 +408,19 @@ def goes_on(w, kind, body, state):
     return run
 
 
+def bind_after_failed_parse(w):
+    with Wire(w) as c:
+        for text, state in (b"SELEC", "42601"), (None, "26000"):
+            if text:
+                c.send(b"P", b"\0SELECT 1\0\0\0")
+                c.send(b"P", b"\0" + text + b"\0\0\0")
+            else:
+                c.send(b"B", b"\0\0" + bytes(6))
+            c.send(b"S", b"")
+            have, said = c.error()
+            expect(have == state, f"SQLSTATE {have} ({said}), not {state}")
+
+
 def large_statement(w):
     """Beyond sql.statement_mb (16): refused without being kept, the session goes on; 10 MB are not."""
     with Wire(w) as c:
@@ -607,6 +620,7 @@ def main():
             ("pgwire: a Parse cut short", goes_on(w, b"P", b"\0SELECT", "08P01")),
             ("pgwire: a Bind with a count that is not there", lambda: bind_count(w)),
             ("pgwire: a Bind of no statement", goes_on(w, b"B", b"\0nowhere\0" + bytes(6), "26000")),
+            ("pgwire: a Bind after a failed Parse", lambda: bind_after_failed_parse(w)),
             ("pgwire: an Execute of no portal", goes_on(w, b"E", b"nowhere\0\0\0\0\0", "34000")),
             ("pgwire: a Describe of what", goes_on(w, b"D", b"?\0", "08P01")),
             ("pgwire: copy data without COPY, then a query", lambda: stray_copy(w)),

@@ -133,14 +133,15 @@ def a_start_comes_a_week_later(stack):
     s.db = s.n.connect()
     expect(abs(ahead_s(s.db) - WEEK) < 2, ahead_s(s.db))
     await_that(lambda: "no second witness" in s.n.sherd("status")[1], "the status tells", PATIENCE_S, interval=0.3)
-    await_that(lambda: s.one("SELECT count(*) > 1 FROM tick WHERE at > now() - interval '1 day'"), "pg_cron goes on", PATIENCE_S)
     s.expect_all_kept()
+    expect(s.one("SELECT count(*) FROM tick WHERE at > now() - interval '1 day'") == 0, "a job has run by the new time")
     confirm(s.n[1].ports["grpc"])
 
     def is_all_gone():
         query(s.db, "BACKUP a")
         return s.left()[:3] == (0, 0, 0)  # A slot has some more minutes after a start.
     await_that(is_all_gone, s.left, PATIENCE_S, interval=0.5)
+    s.await_jobs()
 
 
 def one_of_two_starts_a_year_later(stack):

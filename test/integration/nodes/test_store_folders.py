@@ -7,6 +7,7 @@ import contextlib
 import os
 import pathlib
 import shutil
+import signal
 import subprocess
 import sys
 
@@ -15,6 +16,7 @@ import psycopg2
 from cluster import query
 from server import Server, expect_text, run_cases
 from servers import Servers
+from slow_disk import library
 from waiting import await_that, expect
 
 PATIENCE_S = 120
@@ -184,6 +186,26 @@ def the_fullest_file_system_limits_new_rows():
         expect(server.stop() == 0, server.text())
 
 
+def a_failed_listing_loses_no_log():
+    with Server() as s:
+        fill(s.start().connect())
+        s.stop(signal.SIGKILL)
+        s.environment.update(LD_PRELOAD=library("unlisted"), ASAN_OPTIONS="verify_asan_link_order=0")
+        expect(query(s.start().connect(), ROWS) == [(100, "production")], "rows are lost")
+
+
+def a_replaced_folder_ends_the_server():
+    with Server() as s:
+        fill(s.start().connect())
+        os.rename(f"{s.data}/state", f"{s.dir}/state")
+        os.mkdir(f"{s.data}/state")
+        expect(s.wait_end() != 0, s.text())
+        expect_text(s.text(), "has been replaced or unmounted")
+        os.rmdir(f"{s.data}/state")
+        os.rename(f"{s.dir}/state", f"{s.data}/state")
+        expect(query(s.start().connect(), ROWS) == [(100, "production")], "rows are lost")
+
+
 def main():
     may_mount = os.geteuid() == 0
     if may_mount and "SHERD_OWN_MOUNTS" not in os.environ:
@@ -191,6 +213,7 @@ def main():
     with Servers(values={"node.loops": 2}) as n, contextlib.ExitStack() as stack:
         fill(n.connect())
         cases = [(foreign_stores_are_refused, n), (stores_without_a_valid_label_are_adopted, n)]
+        cases += [(a_failed_listing_loses_no_log,), (a_replaced_folder_ends_the_server,)]
         if may_mount:
             cases += [(a_node_with_mounts_rejoins, n, stack), (a_missing_mount_is_refused, n),
                       (state_stores_on_mounts_are_replaced_and_removed, n), (the_fullest_file_system_limits_new_rows,)]

@@ -265,7 +265,7 @@ def stores_of_others(store):
             if unprivileged(s):
                 give(s, "log", "data", "data/identity", "data/mirror", *pathlib.Path(s.data, "mirror").rglob("*"))
                 give(s, *[os.path.join("data/raft", f) for f in os.listdir(os.path.join(s.data, "raft"))])
-                give(s, "data/raft" if store == "state" else "data")
+                give(s, *["data/raft"] if store == "state" else ["data/state", "data/state/OWNER"])
             else:
                 os.chmod(os.path.join(s.data, store), 0)
             s.refuses(os.path.join(s.data, store), "Permission denied", "hint", "user")

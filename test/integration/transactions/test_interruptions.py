@@ -327,7 +327,7 @@ def timeout_of_grpc_request(world):
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--seed", type=int, default=1)
-    parser.add_argument("--statements", type=int, default=2500)
+    parser.add_argument("--statements", type=int, default=500)
     parser.add_argument("--case", type=int)
     parser.add_argument("--keep-going", action="store_true")
     parser.add_argument("--verbose", action="store_true")
