@@ -201,7 +201,8 @@ def a_replaced_folder_ends_the_server():
         os.mkdir(f"{s.data}/state")
         expect(s.wait_end() != 0, s.text())
         expect_text(s.text(), "has been replaced or unmounted")
-        os.rmdir(f"{s.data}/state")
+        for name in os.listdir(f"{s.data}/state"):
+            os.rename(f"{s.data}/state/{name}", f"{s.dir}/state/{name}")
         os.rename(f"{s.dir}/state", f"{s.data}/state")
         expect(query(s.start().connect(), ROWS) == [(100, "production")], "rows are lost")
 
