@@ -250,6 +250,8 @@ struct status *node_stores_open_state(struct node *n, unsigned index, const stru
 struct status *node_stores_claim(struct node *n)
 {
     n->owner = store_owner_of(&n->identity);
+    /* A label that has had wrong bytes may be right by now. */
+    TRY(store_labels_check(n->config->data_dir, n->owner));
     TRY(store_labels_write_all(n->config->data_dir, n->owner));
     return store_folders_note_mounts(n->config->data_dir);
 }

@@ -2,6 +2,7 @@
 #include "store_folders.h"
 
 #include "base/check.h"
+#include "base/disk/failed_read.h"
 #include "base/disk/file.h"
 #include "base/disk/small_file.h"
 #include "base/scoped.h"
@@ -238,6 +239,10 @@ static struct status *read_mounts(const char *path, struct arena *a, char **out)
         (void)disk_file_close(f);
     }
     (*out)[size] = '\0';
+    if (error == EBADMSG || (error == 0 && size > 0 && (strlen(*out) < size || **out != '/'))) {
+        disk_note_doubt();
+        return status_new(IO, "\"%s\" is damaged. If all disks are mounted, delete it", path);
+    }
     errno = error;
     return error == 0 || error == ENOENT ? NULL : small_file_error("cannot read", path);
 }

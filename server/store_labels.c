@@ -1,6 +1,7 @@
 /* See store_labels.h. */
 #include "store_labels.h"
 
+#include "base/disk/failed_read.h"
 #include "base/disk/file.h"
 #include "base/disk/small_file.h"
 #include "base/scoped.h"
@@ -29,7 +30,7 @@
 enum { LABEL_BYTES_MAX = 255 };
 
 struct label {
-    bool is_valid;
+    bool is_valid, is_damaged; /* One that is missing or empty is neither. */
     struct store_owner owner;
     char store[32];
 };
@@ -61,9 +62,10 @@ static struct status *read_label(const char *folder, struct label *out)
     const char *path = arena_printf(a, "%s/" LABEL_FILE, folder);
     char text[LABEL_BYTES_MAX + 1] = "";
     struct disk_file *f = NULL;
+    uint64_t size = 0;
     int error = disk_file_open(path, &f);
     if (f != NULL) {
-        uint64_t size = disk_file_size(f);
+        size = disk_file_size(f);
         error = size < sizeof(text) ? disk_file_read(f, 0, size, (uint8_t *)text) : EBADMSG;
         (void)disk_file_close(f);
     }
@@ -74,8 +76,9 @@ static struct status *read_label(const char *folder, struct label *out)
     const char *store = after(text, "\nstore ");
     (void)snprintf(out->store, sizeof(out->store), "%.*s", (int)strcspn(store, "\n"), store);
     out->is_valid = error == 0 && strcmp(text, text_of(a, out->owner, out->store)) == 0;
+    out->is_damaged = !out->is_valid && (size > 0 || error == EBADMSG);
     errno = error;
-    return error == 0 || error == ENOTDIR || disk_file_is_damage(error)
+    return error == 0 || error == ENOENT || error == ENOTDIR || error == EBADMSG
                ? NULL
                : small_file_error("cannot read", path);
 }
@@ -176,10 +179,20 @@ static struct status *check_pair(const char *data_dir, const char *name)
     struct label own = {0}, copy = {0};
     TRY(read_label(original, &own));
     TRY(read_label(mirror, &copy));
-    if ((own.is_valid && copy.is_valid) || !store_folder_has_store(mirror)) {
+    bool is_log = strcmp(name, "raft") == 0, has_mirror = store_folder_has_store(mirror);
+    /* The right bytes may come back, and name another node. A store that fails its inspection is not used anyway. */
+    if ((own.is_damaged || copy.is_damaged) && !own.is_valid && !copy.is_valid &&
+        (passes_inspection(original, NULL, is_log) ||
+         (has_mirror && passes_inspection(original, mirror, is_log)))) {
+        disk_note_doubt();
+        return status_new(IO,
+                          "no label of \"%s\" passes its checksum. If you are sure that the store "
+                          "is this node's, delete the file " LABEL_FILE " there and in \"%s\"",
+                          original, mirror);
+    }
+    if ((own.is_valid && copy.is_valid) || !has_mirror) {
         return NULL;
     }
-    bool is_log = strcmp(name, "raft") == 0;
     bool is_complete = passes_inspection(original, NULL, is_log);
     if (own.is_valid && is_complete && !is_log) { /* It takes nothing from such a mirror. */
         return NULL;

@@ -84,6 +84,11 @@ void disk_note_read(int fd, uint64_t offset, size_t len, int error)
     }
 }
 
+void disk_note_doubt(void)
+{
+    note(&(struct place){0});
+}
+
 uint64_t disk_failed_reads(void)
 {
     return failures;

@@ -3,6 +3,7 @@
 
 #include "base/buggify.h"
 #include "base/disk/damage.h"
+#include "base/disk/failed_read.h"
 #include "base/disk/file.h"
 #include "base/disk/space.h"
 #include "base/files/shortage.h"
@@ -57,10 +58,11 @@ static struct side side_of(const struct small_file *f, struct arena *a, bool is_
         .is_copy = is_copy};
 }
 
-static struct status *read_side(struct side *s, struct arena *a, bool is_direct)
+/* A scrub knows the content, and may write it again. At a start, a side that cannot be read may be the newer one. */
+static struct status *read_side(struct side *s, struct arena *a, bool is_scrub)
 {
     struct disk_file *file = NULL;
-    int error = (is_direct ? disk_file_open_direct : disk_file_open)(s->path, &file);
+    int error = (is_scrub ? disk_file_open_direct : disk_file_open)(s->path, &file);
     if (file != NULL) {
         size_t size = disk_file_size(file);
         uint8_t *bytes = arena_alloc(a, size + 1);
@@ -70,8 +72,8 @@ static struct status *read_side(struct side *s, struct arena *a, bool is_direct)
     }
     s->exists = error != ENOENT;
     errno = error;
-    return error == 0 || disk_file_is_damage(error) ? NULL
-                                                    : small_file_error("cannot read", s->path);
+    bool is_damage = disk_file_is_damage(error) && (is_scrub || !disk_is_failed_read(error));
+    return error == 0 || is_damage ? NULL : small_file_error("cannot read", s->path);
 }
 
 /* The new name is not durable yet. */

@@ -32,8 +32,9 @@ class ThreadCounts(ctypes.Structure):
 class Shared(ctypes.Structure):
     """The beginning of struct disk."""
     _fields_ = (*((name, ctypes.c_uint64) for name in ("read_us", "sync_us", "iops", "bytes_per_s", "sets", "generation", "stall",
-                                                       "keeps_syncs", "fails_syncs", "fails_reads", "stalled_calls")),
-                ("root", ctypes.c_char * 512), ("threads", ThreadCounts * 32))
+                                                       "keeps_syncs", "fails_syncs", "fails_reads", "zeroes_reads", "cuts_reads",
+                                                       "stalled_calls")),
+                ("root", ctypes.c_char * 512), ("faulty", ctypes.c_char * 512), ("threads", ThreadCounts * 32))
 
 
 @functools.cache
@@ -60,21 +61,21 @@ class SlowDisk:
         if user:
             shutil.chown(self.path, user)
         self.shared.root = self.root.encode()
-        self.set(**settings)
+        self.set(**{"faulty": b"*", **settings})
         self.environment = {"LD_PRELOAD": library("slow_disk"), "SLOW_DISK": self.path,
                             "ASAN_OPTIONS": os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0"}
 
     def set(self, **settings):
         """read_us and sync_us are latencies. iops, mb_per_s and cache_mb are limits, and 0 is none. Setting cache_mb empties the cache.
         With keeps_syncs the real disk is synced, too. With fails_syncs, fsync and fdatasync return EIO, and with fails_reads
-        all reads do."""
+        reads do. With zeroes_reads they give zeros, and with cuts_reads nothing. faulty is a glob for the paths of these reads."""
         for name, value in settings.items():
             if name == "mb_per_s":
                 self.shared.bytes_per_s = int(value * 1e6)
             elif name == "cache_mb":
                 self.shared.sets = int(min(value, CACHE_MB_MAX) * SETS_A_MB)
                 self.evict()
-            elif name in ("read_us", "sync_us", "iops", "keeps_syncs", "fails_syncs", "fails_reads"):
+            elif name in ("read_us", "sync_us", "iops", "keeps_syncs", "fails_syncs", "fails_reads", "zeroes_reads", "cuts_reads", "faulty"):
                 setattr(self.shared, name, value)
             else:
                 raise ValueError(f"a slow disk has no setting {name}")

@@ -19,6 +19,7 @@
 #include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <stdarg.h>
 #include <stdatomic.h>
 #include <stdbool.h>
@@ -83,9 +84,10 @@ struct disk {
     _Atomic uint64_t iops, bytes_per_s; /* 0 is no limit. */
     _Atomic uint64_t sets;              /* 0 is a cache that has every page. */
     _Atomic uint64_t generation;        /* Raising it empties the cache. */
-    _Atomic uint64_t stall, keeps_syncs, fails_syncs, fails_reads;
+    _Atomic uint64_t stall, keeps_syncs, fails_syncs, fails_reads, zeroes_reads, cuts_reads;
     _Atomic uint64_t stalled_calls;
     char root[PATH_BYTES];
+    char faulty[PATH_BYTES]; /* A pattern for the files whose reads go wrong. */
     struct thread_counts threads[THREADS];
     _Atomic uint64_t queue_ends_ns;
     struct file files[FILES];
@@ -353,10 +355,29 @@ static bool is_on_disk(int fd)
     return fd >= 0 && fd < DESCRIPTORS && RELAXED(descriptors[fd].inode) != 0;
 }
 
+static bool has_fault(int fd, uint64_t is_on)
+{
+    char link[32], path[PATH_BYTES] = "";
+    if (is_on == 0 || !is_on_disk(fd)) {
+        return false;
+    }
+    (void)snprintf(link, sizeof(link), "/proc/self/fd/%d", fd);
+    return readlink(link, path, sizeof(path) - 1) > 0 && fnmatch(disk->faulty, path, 0) == 0;
+}
+
+/* Returns the length that the caller gets. */
+static ssize_t spoil(int fd, void *out, size_t size, ssize_t len)
+{
+    if (len > 0 && has_fault(fd, RELAXED(disk->zeroes_reads))) {
+        memset(out, 0, size < (size_t)len ? size : (size_t)len);
+    }
+    return len > 0 && has_fault(fd, RELAXED(disk->cuts_reads)) ? 0 : len;
+}
+
 /* Follows a real read that gave `len` bytes, and returns the result for the caller. */
 static ssize_t after_read(int fd, off_t offset, ssize_t len, bool may_wait)
 {
-    if (len > 0 && is_on_disk(fd) && RELAXED(disk->fails_reads) != 0) {
+    if (len > 0 && has_fault(fd, RELAXED(disk->fails_reads))) {
         errno = EIO;
         return -1;
     }
@@ -558,13 +579,14 @@ ssize_t read(int fd, void *out, size_t size)
 
 ssize_t pread(int fd, void *out, size_t size, off_t offset)
 {
-    return after_read(fd, offset, REAL(pread)(fd, out, size, offset), true);
+    return after_read(fd, offset, spoil(fd, out, size, REAL(pread)(fd, out, size, offset)), true);
 }
 
 ssize_t preadv2(int fd, const struct iovec *parts, int count, off_t offset, int flags)
 {
     int real_flags = is_on_disk(fd) ? flags & ~RWF_NOWAIT : flags;
     ssize_t len = REAL(preadv2)(fd, parts, count, offset, real_flags);
+    len = len > 0 ? spoil(fd, parts[0].iov_base, parts[0].iov_len, len) : len;
     return after_read(fd, offset, len, (flags & RWF_NOWAIT) == 0);
 }
 

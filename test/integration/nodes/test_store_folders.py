@@ -10,13 +10,14 @@ import shutil
 import signal
 import subprocess
 import sys
+from unittest import mock
 
 import psycopg2
 
 from cluster import query
 from server import Server, expect_text, run_cases
 from servers import Servers
-from slow_disk import library
+from slow_disk import SlowDisk, library
 from waiting import await_that, expect
 
 PATIENCE_S = 120
@@ -86,13 +87,30 @@ def foreign_stores_are_refused(n):
     n.start(1, 2)
 
 
+def labels_that_cannot_be_read_admit_nothing(n):
+    own = n[1]
+    n.kill(1, 2)
+    for fault, path, text in (("fails_reads", b"*/OWNER", "Input/output error"), ("zeroes_reads", b"*state/OWNER", "passes its checksum"),
+                              ("fails_reads", b"*/identity", "Input/output error")):
+        with (replaced(own, {name: f"{n[2].data}/{name}" for name in ("state", "mirror/state")}),
+              SlowDisk(own.data, faulty=path, **{fault: 1}) as disk, mock.patch.dict(own.environment, disk.environment)):
+            before = contents(own)
+            own.spawn()
+            await_that(lambda text=text: text in own.text(), "the start waits", PATIENCE_S)
+            disk.set(**{fault: 0})
+            await_that(lambda: "belongs to another node" in own.text(), "the start is refused", PATIENCE_S)
+            own.wait_end(PATIENCE_S)
+            expect(contents(own) == before, f"files have changed after {fault}")
+    n.start(1, 2)
+
+
 def stores_without_a_valid_label_are_adopted(n):
     n.kill(1)
     labels = {path: path.read_text() for path in pathlib.Path(n[1].data).rglob("OWNER")}
     for path, text in labels.items():
-        if path.parent.name == "raft":
+        if path.parent == pathlib.Path(n[1].data, "raft"):
             path.write_text(text.replace("node 1", "node 2"))
-        else:
+        elif path.parent.name != "raft":
             path.unlink()
     n.start(1)
     expect(len(labels) == 6 and all(path.read_text() == text for path, text in labels.items()), labels)
@@ -213,7 +231,8 @@ def main():
         os.execvpe("unshare", ["unshare", "--mount", sys.executable, *sys.argv], {**os.environ, "SHERD_OWN_MOUNTS": "1"})
     with Servers(values={"node.loops": 2}) as n, contextlib.ExitStack() as stack:
         fill(n.connect())
-        cases = [(foreign_stores_are_refused, n), (stores_without_a_valid_label_are_adopted, n)]
+        cases = [(foreign_stores_are_refused, n), (labels_that_cannot_be_read_admit_nothing, n),
+                 (stores_without_a_valid_label_are_adopted, n)]
         cases += [(a_failed_listing_loses_no_log,), (a_replaced_folder_ends_the_server,)]
         if may_mount:
             cases += [(a_node_with_mounts_rejoins, n, stack), (a_missing_mount_is_refused, n),
