@@ -183,6 +183,8 @@ static void main_fiber(struct fiber *f, void *arg)
     char *unread = NULL; /* why the start waits for the disk */
     if (st == NULL && m->node.restart_note != NULL) {
         m->restart_note = mem_strdup(m->node.restart_note);
+    } else if (st != NULL && rejoin_doubts_state(st->message)) {
+        m->restart_note = mem_strdup(st->message);
     } else if (st != NULL && rejoin_awaits_disk(st)) {
         unread = mem_strdup(st->message);
         m->restart_note = mem_strdup(m->follows_rejoin ? NOTE_REJOINED : NOTE_READ_FAILED);
@@ -591,8 +593,10 @@ int main(int argc, char **argv)
     m.config_path = config_path;
     m.follows_rejoin = has_note(NOTE_REJOINED);
     m.follows_reread = has_note(NOTE_READABLE);
-    m.node.loss =
-        m.follows_rejoin || m.follows_reread || has_note(NOTE_READ_FAILED) ? NULL : restart_note();
+    m.node.loss = m.follows_rejoin || m.follows_reread || has_note(NOTE_READ_FAILED) ||
+                          has_note(NOTE_PEERS_ANSWER)
+                      ? NULL
+                      : restart_note();
     static const int signals[] = {SIGTERM, SIGINT, SIGHUP};
     for (size_t i = 0; i < 3 && m.salvage_dir == NULL; i++) { /* A salvage just ends at a signal. */
         st = loop_uv_on_signal(m.node.loop, signals[i],

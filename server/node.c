@@ -638,9 +638,10 @@ struct status *node_start(struct fiber *f, struct node *n)
         return rejoin(f, n);
     }
     struct opening opening = {.node = n};
-    damage_spare(n->identity.peer_count == 0);
+    damage_spare(true);
     turn_on_thread(f, open_stores_aside, &opening);
     TRY(opening.error);
+    damage_spare(n->identity.peer_count == 0);
     space_allow_waits(true);
     TRY(node_encryption_start(n));
     if (disk_sync_is_on()) {

@@ -8,6 +8,7 @@
 #include "base/mem.h"
 #include "base/order.h"
 #include "base/scoped.h"
+#include "base/store/holes.h"
 #include "base/store/inspect.h"
 #include "base/store/mirror.h"
 #include "base/store/range.h"
@@ -15,6 +16,7 @@
 #include "base/store_hot.h"
 #include "base/store_many.h"
 #include "node.h"
+#include "rejoin.h"
 #include "replication/homes.h"
 #include "set_aside.h"
 #include "shard/column_cache.h"
@@ -34,6 +36,8 @@
 #define INDEX_PARTS 6 /* Indexes and filters get this part of node.memory_mb. */
 #define CACHE_MIN ((size_t)2 << 20)
 #define SIZE_FLOOR ((uint64_t)8 << 20) /* A small store may have many rows in its memtable. */
+
+enum { OPEN_FOLDERS_MAX = 4 };
 
 /* ---- directories ---- */
 
@@ -91,7 +95,6 @@ static int remove_entry(const char *path, const struct stat *info, int kind, str
 
 struct status *node_stores_remove_directory(const char *path)
 {
-    enum { OPEN_FOLDERS_MAX = 4 };
     bool is_gone;
     do {
         is_gone = nftw(path, remove_entry, OPEN_FOLDERS_MAX, FTW_DEPTH | FTW_PHYS) == 0;
@@ -200,17 +203,50 @@ struct status *node_stores_inspect(struct node *n)
 struct state_folder {
     const char *data_dir, *name, *path;
     const struct store_options *options;
+    bool needs_witness; /* before it may be given up */
 };
+
+static int drop_from_cache(const char *path, const struct stat *info, int kind, struct FTW *walk)
+{
+    (void)info;
+    (void)walk;
+    int fd = kind == FTW_F ? shortage_open(path, O_RDONLY | O_CLOEXEC, 0) : -1;
+    if (fd >= 0) {
+        (void)posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
+        close(fd);
+    }
+    return 0;
+}
+
+/* The next start must read from the disk. That start also meets a file that cannot be opened here. */
+static struct status *doubt(const struct state_folder *x, const char *cause)
+{
+    (void)nftw(x->path, drop_from_cache, OPEN_FOLDERS_MAX, 0);
+    if (x->options->mirror != NULL) {
+        (void)nftw(x->options->mirror, drop_from_cache, OPEN_FOLDERS_MAX, 0);
+    }
+    return rejoin_doubt_state(cause);
+}
 
 static struct status *open_folder(void *ctx, struct store **out)
 {
     const struct state_folder *x = ctx;
-    return store_leveldb_open(x->path, x->options, out);
+    TRY(store_leveldb_open(x->path, x->options, out));
+    /* Only a lost record of a range deletion puts the empty key in a hole. No later read closes that. */
+    if (x->needs_witness && store_has_hole(*out, slice_str(""), slice_make("", 1))) {
+        store_close(*out);
+        *out = NULL;
+        return doubt(x, "a damaged table file affects all its keys");
+    }
+    return NULL;
 }
 
 static struct status *replace_folder(void *ctx, const struct status *why)
 {
     const struct state_folder *x = ctx;
+    if (x->needs_witness) {
+        return doubt(x, why->message);
+    }
     LOGW("server",
          "%s. \"%s\" is set aside, and the other nodes fill a new store. If they have lost theirs "
          "too, stop all and put intact stores back",
@@ -223,7 +259,8 @@ struct status *node_stores_open_state(struct node *n, unsigned index, const stru
 {
     SCOPED_ARENA(a);
     struct state_folder folder = {n->config->data_dir, node_stores_name(a, index),
-                                  store_path(n, a, index), o};
+                                  store_path(n, a, index), o,
+                                  o->must_exist && may_replace(n) && !rejoin_may_give_up_state(n)};
     struct inspected_state seen = n->inspected[index];
     n->inspected[index] =
         (struct inspected_state){0}; /* The store may be closed and opened again. */

@@ -359,9 +359,75 @@ static struct status *ask_until_fenced(struct fiber *f, struct node *n, const ch
     }
 }
 
+/* ---- a state store that seems lost ---- */
+
+#define DOUBT "a state store seems lost"
+
+bool rejoin_may_give_up_state(const struct node *n)
+{
+    return n->is_told_to_rejoin ||
+           (restart_note() != NULL && strcmp(restart_note(), NOTE_PEERS_ANSWER) == 0);
+}
+
+struct status *rejoin_doubt_state(const char *cause)
+{
+    return status_new(UNAVAILABLE, DOUBT ": %s", cause);
+}
+
+bool rejoin_doubts_state(const char *message)
+{
+    return strstr(message, DOUBT) != NULL;
+}
+
+/* A node listens only when it has opened its first stores, or rejoins. Returns 0 unless it is the former. */
+static uint64_t process_with_stores(struct fiber *f, const struct node *n, int peer)
+{
+    SCOPED_ARENA(a);
+    const struct identity *id = &n->identity;
+    Sherd__V1__IdentityRequest who = SHERD__V1__IDENTITY_REQUEST__INIT;
+    Sherd__V1__IdentityReply *there = NULL;
+    uint64_t old = fiber_set_deadline(f, loop_clock_ns(n->loop) + ms_to_ns(PROBE_MS));
+    bool has_failed = status_consume(grpc_unary_call(
+        f, n->loop, id->peers[peer].host, id->peers[peer].grpc_port, "/sherd.v1.Node/Identity",
+        &who.base, &sherd__v1__identity_reply__descriptor, a, (void **)&there));
+    fiber_set_deadline(f, old);
+    return has_failed || there->is_rejoining || there->cluster_id != id->cluster_id
+               ? 0
+               : there->process;
+}
+
+/* The peers are the metadata nodes. With one silent at most, a replica of their group is left. A peer must answer
+ * twice, because its start may still end at a further store. */
+static struct status *ask_for_stores(struct fiber *f, const struct node *n, const char **out_note)
+{
+    SCOPED_ARENA(a);
+    int count = n->identity.peer_count, silent = 0;
+    uint64_t *processes = ARENA_ARRAY(a, uint64_t, (size_t)count + 1);
+    for (int i = 0; i < count; i++) {
+        processes[i] = process_with_stores(f, n, i);
+    }
+    TRY(fiber_sleep(f, ms_to_ns(PROBE_MS)));
+    for (int i = 0; i < count; i++) {
+        silent += processes[i] == 0 || process_with_stores(f, n, i) != processes[i];
+    }
+    if (silent <= 1) {
+        *out_note = NOTE_PEERS_ANSWER;
+        return NULL;
+    }
+    tell(arena_printf(a,
+                      "%s. It is kept and read again, because %d other nodes do not answer with "
+                      "their stores. Start them. To give the store up anyway, start with --rejoin",
+                      n->loss, silent));
+    *out_note = NOTE_READ_FAILED;
+    return fiber_sleep(f, ms_to_ns(PROBE_MS));
+}
+
 struct status *rejoin_run(struct fiber *f, struct node *n, const char **out_note)
 {
     SCOPED_ARENA(a);
+    if (n->loss != NULL && rejoin_doubts_state(n->loss)) {
+        return ask_for_stores(f, n, out_note);
+    }
     if (!n->identity.is_member && n->config->node_id == 0) {
         return status_hint(status_new(INVALID, "--rejoin needs the id that this node has had"),
                            "Set node.id.");

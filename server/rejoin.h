@@ -12,6 +12,9 @@
  * A failed read (base/disk/failed_read.h) is no cause. The start then waits for the disk, and is repeated. If the
  * cause is damage, the log store is read again past the page cache before each request, and if it is intact, the
  * node starts as usual.
+ *
+ * A start that finds a state store lost takes the same way, but only asks which peers have opened their stores, and
+ * starts again. It may give the store up only if they have, and if it then finds the same.
  */
 #ifndef SERVER_REJOIN_H
 #define SERVER_REJOIN_H
@@ -31,6 +34,13 @@ struct status *rejoin_run(struct fiber *f, struct node *n, const char **out_note
 #define NOTE_READ_FAILED "reads have failed"
 /* For the cause of a start that has failed although rejoin_run() had found the log store intact. */
 #define NOTE_CONFIRMED "at a second start too, "
+#define NOTE_PEERS_ANSWER "the peers have their stores"
+
+/* Whether this start may give up a state store that it finds lost. For any thread. */
+bool rejoin_may_give_up_state(const struct node *n);
+/* Otherwise it ends with this error. The restart with its message as the note asks the peers. */
+struct status *rejoin_doubt_state(const char *cause);
+bool rejoin_doubts_state(const char *message);
 
 /* Whether a failed read may be the cause of this failure of a start. */
 bool rejoin_awaits_disk(const struct status *st);
