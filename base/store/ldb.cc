@@ -266,8 +266,9 @@ struct Env : leveldb::EnvWrapper {
             damage->lose(table->number, nullptr, leveldb::Damage::WHOLE_FILE, s)) {
             s = Status::OK(); /* A lost file is not read. */
         }
+        s = damage->excuse_open(table->number, s);
         *out = s.ok() ? table.release() : nullptr;
-        return leveldb::ldb_excuse_read(s);
+        return s;
     }
     Status NewWritableFile(const std::string &path, leveldb::WritableFile **out) override
     {

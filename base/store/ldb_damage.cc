@@ -382,6 +382,19 @@ bool Damage::lose(uint64_t file, const ldb_block *index, uint32_t block, const S
     return true;
 }
 
+Status Damage::excuse_open(uint64_t file, const Status &s)
+{
+    if (s.IsCorruption()) {
+        Guard lock(mutex_);
+        if (!files_.contains(file)) {
+            disk_note_doubt();
+            return ldb_excuse_read(ldb_status_of(
+                TableFileName(dir_, file) + " does not read as it was just written", EIO));
+        }
+    }
+    return ldb_excuse_read(s);
+}
+
 bool Damage::has_lost(uint64_t file, Slice first, Slice last)
 {
     if (!has_losses_.load(std::memory_order_acquire)) {
@@ -441,8 +454,12 @@ Status Damage::begin_compaction(int level0_files)
                : Status();
 }
 
-Status Damage::check_inputs() const
+/* A file with lost records cannot become a source, so this is its last chance. */
+Status Damage::check_inputs()
 {
+    if (has_lost_records_ && !reread_live_files().empty()) {
+        return Status::NotSupported("a lost block can be read again");
+    }
     return losses_ == losses_before_compaction_
                ? Status()
                : Status::NotSupported("a block was lost during the compaction");

@@ -82,6 +82,8 @@ class Damage
     /* These return false if the error stays the caller's. The index is null for the whole file. */
     bool lose(uint64_t file, const ldb_block *index, uint32_t block, const Status &error);
     bool note_flaw(uint64_t file, const Status &error);
+    /* As ldb_excuse_read(), for the opening of a table. Wrong bytes in one that was just written are a failed read. */
+    Status excuse_open(uint64_t file, const Status &s);
 
     /* ---- for compactions, on the background thread ---- */
 
@@ -108,7 +110,7 @@ class Damage
     }
     /* These return NotSupported if the compaction must not begin, or must not take effect. */
     Status begin_compaction(int level0_files);
-    Status check_inputs() const;
+    Status check_inputs();
     bool keeps_deletion(Slice key) const;
 
     /* ---- for the reclaimer ---- */

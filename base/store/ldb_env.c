@@ -993,7 +993,7 @@ int ldb_file_close(struct ldb_file *f)
         store_mirror_add_table(f->env->mirror, f->table, f->written)) {
         uint64_t failed_reads = disk_failed_reads();
         error = copy_table(f);
-        if (error != 0 && disk_failed_reads() != failed_reads) {
+        if (error == EBADMSG || (error != 0 && disk_failed_reads() != failed_reads)) {
             store_mirror_copy_later(f->env->mirror, f->table);
             error = 0;
         }

@@ -500,7 +500,7 @@ Status Table::Open(const Options &options, RandomAccessFile *file, uint64_t file
     Status s = is_lost ? Status() : rep->read_index(file_size, &footer);
     if (!s.ok()) {
         is_lost = stored->damage->lose(stored->number, nullptr, Damage::WHOLE_FILE, s);
-        s = ldb_excuse_read(s);
+        s = stored->damage->excuse_open(stored->number, s);
     }
     if (is_lost && !s.IsNotSupportedError()) {
         rep->is_blank = true;

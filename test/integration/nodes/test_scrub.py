@@ -226,6 +226,40 @@ def failed_reads_pass_on_all_nodes(stack):
     pass_outages(stack, 3)
 
 
+def wrong_bytes_pass_at_a_start(stack):
+    """The files of the state stores read as zeros on all nodes. No byte changes."""
+    c = stack.enter_context(Servers(3, {"storage.replica_check_interval": "0s"}))
+    load(c.connect(1), 300)
+    await_that(lambda: c.sherd("check --replicas")[0] == 0, "the nodes reach each other")
+    disks = [stack.enter_context(SlowDisk(server.data)) for server in c.values()]
+    for faulty, text in (b"*/state*.ldb", "as it was just written"), (b"*/state*/MANIFEST*", "is kept and read again"):
+        c.kill(*c)
+        for server, disk in zip(c.values(), disks):
+            server.environment.update(disk.environment)
+            disk.set(faulty=faulty, zeroes_reads=1)
+            server.spawn()
+        await_that(lambda text=text: all(text in server.text() for server in c.values()), "the starts wait")
+        for disk in disks:
+            disk.set(zeroes_reads=0)
+        await_that(lambda: query(c.connect(1), "SET statement_timeout = '2s'; SELECT count(v) FROM t") == [(300,)], "all rows are back",
+                   tolerate=psycopg2.Error, interval=0.2)
+        expect(not any(os.path.exists(f"{server.data}/set-aside") for server in c.values()), "a node has given up its files")
+
+
+def wrong_bytes_of_a_new_table_pass(stack):
+    s = stack.enter_context(Server(values={"storage.replica_check_interval": "0s"}))
+    disk = stack.enter_context(SlowDisk(s.data, faulty=b"*.ldb"))
+    s.environment.update(disk.environment)
+    load(s.start().connect(), 300)
+    verdict.note_fault()
+    for number, fault in enumerate(("zeroes_reads", "cuts_reads"), 1):
+        disk.set(**{fault: 1})
+        admin(s, "Flush")
+        disk.set(**{fault: 0})
+        await_that(lambda number=number: query(s.connect(), f"INSERT INTO t VALUES (-{number}, ''); SELECT count(v) FROM t")
+                   == [(300 + number,)], "all rows are back", tolerate=psycopg2.Error, interval=0.2)
+
+
 def a_rejoin_ends_when_the_log_is_back(stack):
     """The node has no majority to ask, so it waits with its files unchanged."""
     c = stack.enter_context(Servers(3))
@@ -254,4 +288,5 @@ if __name__ == "__main__":
     sys.exit(run((restarts_do_not_begin_anew, a_failing_disk_does_not_lead, files_that_cannot_be_read_fail_the_status,
                   no_node_is_removed_while_another_has_damage, a_misplaced_block_of_whole_records_is_repaired,
                   a_lost_header_is_not_encrypted_anew, failed_reads_pass_on_one_node, failed_reads_pass_on_all_nodes,
+                  wrong_bytes_pass_at_a_start, wrong_bytes_of_a_new_table_pass,
                   a_rejoin_ends_when_the_log_is_back, local_damage, local_damage_after_repairs, local_damage_of_the_only_copy)))
