@@ -75,7 +75,8 @@ class SlowDisk:
             elif name == "cache_mb":
                 self.shared.sets = int(min(value, CACHE_MB_MAX) * SETS_A_MB)
                 self.evict()
-            elif name in ("read_us", "sync_us", "iops", "keeps_syncs", "fails_syncs", "fails_reads", "zeroes_reads", "cuts_reads", "faulty"):
+            elif name in ("read_us", "sync_us", "iops", "keeps_syncs", "fails_syncs", "fails_reads", "zeroes_reads", "cuts_reads",
+                          "faulty"):
                 setattr(self.shared, name, value)
             else:
                 raise ValueError(f"a slow disk has no setting {name}")

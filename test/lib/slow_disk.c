@@ -358,7 +358,7 @@ static bool is_on_disk(int fd)
 static bool has_fault(int fd, uint64_t is_on)
 {
     char link[32], path[PATH_BYTES] = "";
-    if (is_on == 0 || !is_on_disk(fd)) {
+    if (is_on == 0) {
         return false;
     }
     (void)snprintf(link, sizeof(link), "/proc/self/fd/%d", fd);
@@ -368,16 +368,19 @@ static bool has_fault(int fd, uint64_t is_on)
 /* Returns the length that the caller gets. */
 static ssize_t spoil(int fd, void *out, size_t size, ssize_t len)
 {
-    if (len > 0 && has_fault(fd, RELAXED(disk->zeroes_reads))) {
+    if (len <= 0 || !is_on_disk(fd)) {
+        return len;
+    }
+    if (has_fault(fd, RELAXED(disk->zeroes_reads))) {
         memset(out, 0, size < (size_t)len ? size : (size_t)len);
     }
-    return len > 0 && has_fault(fd, RELAXED(disk->cuts_reads)) ? 0 : len;
+    return has_fault(fd, RELAXED(disk->cuts_reads)) ? 0 : len;
 }
 
 /* Follows a real read that gave `len` bytes, and returns the result for the caller. */
 static ssize_t after_read(int fd, off_t offset, ssize_t len, bool may_wait)
 {
-    if (len > 0 && has_fault(fd, RELAXED(disk->fails_reads))) {
+    if (len > 0 && is_on_disk(fd) && has_fault(fd, RELAXED(disk->fails_reads))) {
         errno = EIO;
         return -1;
     }
