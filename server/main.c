@@ -171,9 +171,24 @@ static void print_error(const struct status *st)
     }
 }
 
+/* --accept-old-disk counts for one start. One that waits for its disk is repeated, and begins its note with this. */
+#define STILL_ACCEPTS "accepting: "
+
+static const char *cause_of_restart(void)
+{
+    const char *note = restart_note();
+    size_t len = strlen(STILL_ACCEPTS);
+    return note != NULL && strncmp(note, STILL_ACCEPTS, len) == 0 ? note + len : note;
+}
+
 static bool has_note(const char *note)
 {
-    return restart_note() != NULL && strcmp(restart_note(), note) == 0;
+    return cause_of_restart() != NULL && strcmp(cause_of_restart(), note) == 0;
+}
+
+static char *note_for_repeat(const struct main *m, const char *note)
+{
+    return mem_printf("%s%s", m->node.accept_old_disk != NULL ? STILL_ACCEPTS : "", note);
 }
 
 static void main_fiber(struct fiber *f, void *arg)
@@ -182,14 +197,16 @@ static void main_fiber(struct fiber *f, void *arg)
     struct status *st = node_start(f, &m->node);
     char *unread = NULL; /* why the start waits for the disk */
     if (st == NULL && m->node.restart_note != NULL) {
-        m->restart_note = mem_strdup(m->node.restart_note);
+        m->restart_note = m->node.loss != NULL && rejoin_doubts_state(m->node.loss)
+                              ? note_for_repeat(m, m->node.restart_note)
+                              : mem_strdup(m->node.restart_note);
     } else if (st != NULL && rejoin_doubts_state(st->message)) {
-        m->restart_note = mem_strdup(st->message);
+        m->restart_note = note_for_repeat(m, st->message);
     } else if (st != NULL && rejoin_awaits_disk(st)) {
         unread = mem_strdup(st->message);
-        m->restart_note = mem_strdup(m->follows_rejoin ? NOTE_REJOINED : NOTE_READ_FAILED);
+        m->restart_note = note_for_repeat(m, m->follows_rejoin ? NOTE_REJOINED : NOTE_READ_FAILED);
     } else if (st != NULL && m->node.incarnation == 0 && !m->follows_rejoin &&
-               rejoin_may_help(&m->node, st)) {
+               m->node.loss == NULL && rejoin_may_help(&m->node, st)) {
         m->restart_note = mem_printf("%s%s", m->follows_reread ? NOTE_CONFIRMED : "", st->message);
     } else if (st != NULL && !m->is_signalled) {
         print_error(st);
@@ -459,7 +476,8 @@ int main(int argc, char **argv)
             config_path = optarg;
             break;
         case 'a':
-            m.node.accept_old_disk = is_restart ? NULL : optarg;
+            m.node.accept_old_disk =
+                is_restart && cause_of_restart() == restart_note() ? NULL : optarg;
             break;
         case 'm':
             m.node.confirm_machine = optarg;
@@ -596,7 +614,7 @@ int main(int argc, char **argv)
     m.node.loss = m.follows_rejoin || m.follows_reread || has_note(NOTE_READ_FAILED) ||
                           has_note(NOTE_PEERS_ANSWER)
                       ? NULL
-                      : restart_note();
+                      : cause_of_restart();
     static const int signals[] = {SIGTERM, SIGINT, SIGHUP};
     for (size_t i = 0; i < 3 && m.salvage_dir == NULL; i++) { /* A salvage just ends at a signal. */
         st = loop_uv_on_signal(m.node.loop, signals[i],

@@ -366,7 +366,7 @@ static struct status *ask_until_fenced(struct fiber *f, struct node *n, const ch
 bool rejoin_may_give_up_state(const struct node *n)
 {
     return n->is_told_to_rejoin ||
-           (restart_note() != NULL && strcmp(restart_note(), NOTE_PEERS_ANSWER) == 0);
+           (restart_note() != NULL && strstr(restart_note(), NOTE_PEERS_ANSWER) != NULL);
 }
 
 struct status *rejoin_doubt_state(const char *cause)
