@@ -121,10 +121,12 @@ static int64_t change_ms(struct slice log, size_t i)
 void clock_log_confirm(struct buf *out, struct slice log, uint64_t now_ts)
 {
     uint64_t since = clock_log_doubt(log).confirmed_at;
-    int64_t left_ms = 0;
+    int64_t left_ms = 0, all_ms = 0;
     for (size_t i = 0; i < step_count(log); i++) {
         left_ms += step_at(log, i).to > since ? change_ms(log, i) : 0;
+        all_ms += change_ms(log, i) - step_at(log, i).confirmed_ms;
     }
+    left_ms = all_ms < left_ms ? all_ms : left_ms;
     put_doubt(out, (struct clock_doubt){.confirmed_at = now_ts});
     for (size_t i = 0; i < step_count(log); i++) {
         struct clock_step s = step_at(log, i);

@@ -331,7 +331,7 @@ static struct status *need_time_before_jump(const struct backups *l, struct slic
     while (n > 0 && l->v[n - 1].to > future) {
         n--;
     }
-    if (log.len > 0 || n == l->n || (n > 0 && at->first <= l->v[n - 1].to)) {
+    if (clock_log_last(log).to != 0 || n == l->n || (n > 0 && at->first <= l->v[n - 1].to)) {
         return nullptr;
     }
     SCOPED_ARENA(a);
@@ -432,6 +432,24 @@ static struct status *ambiguous(struct arena *a, struct slice log, const char *l
         before, clock_log_text(a, log, before), after, clock_log_text(a, log, after));
 }
 
+/* The newest backup may be of the other site of a pair, whose timestamps have another lead. */
+static struct status *need_same_time(const Sherd__V1__ArchiveManifest *m, const struct moment *at)
+{
+    enum { SLACK_MS = 3000 };
+    struct slice log = pb_slice(m->clock_log);
+    if (!at->is_time || llabs(clock_log_time(log, at->first) - at->time_ms) <= SLACK_MS) {
+        return nullptr;
+    }
+    SCOPED_ARENA(a);
+    return status_hint(
+        status_sql(INVALID, "55000",
+                   "the time %s is ambiguous: the backups were taken by different clocks",
+                   time_text(a, at->time_ms)),
+        "Give a timestamp instead: %" PRIu64 " by the clock of the older backups, or %" PRIu64
+        " by that of the newest.",
+        clock_log_latest(log, at->time_ms), at->first);
+}
+
 struct status *chain_find(struct fiber *f, struct place *p, const char *label, struct moment at,
                           struct arena *a, struct chain *out)
 {
@@ -453,6 +471,7 @@ struct status *chain_find(struct fiber *f, struct place *p, const char *label, s
         return out_of_reach(a, &l, log, label, at);
     }
     TRY(manifest_get_without_catalog(f, p, out->name, scratch, &m));
+    TRY(need_same_time(m, &at));
     int before = 0;
     if (m->rescued_at != 0) {
         TRY(count_before(f, p, &l, m->rescued_at < m->to ? m->rescued_at : m->to, &before));

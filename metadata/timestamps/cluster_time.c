@@ -126,6 +126,11 @@ static struct status *write_confirmed(struct meta_client *c, struct slice log, u
         clock_log_put(out, log, (struct clock_doubt){.confirmed_at = now_ts}, nullptr);
         return nullptr;
     }
+    if (!is_current) {
+        return status_hint(status_sql(INVALID, "55000",
+                                      "nothing was confirmed: the cluster's time is just changing"),
+                           "Repeat the command in a few seconds.");
+    }
     SCOPED_ARENA(a);
     return status_hint(
         status_sql(

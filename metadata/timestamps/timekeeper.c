@@ -115,7 +115,7 @@ static struct status *put_step(struct meta_batch *b, void *ctx)
     step.from = x->kind == STEP_FROM_UNKNOWN ? 0 : step.from;
     step.lead_ms = tso_wall_ms(step.to) - (new_us / MS_US);
     struct clock_doubt doubt = doubt_of(s);
-    bool has_past = x->kind != STEP_FROM_UNKNOWN && s->time.witnessed_ts != 0;
+    bool has_past = s->time.witnessed_ts != 0;
     int64_t doubt_us = has_past ? new_us - witnessed_us(s) : 0;
     doubt_us = doubt_us > CLOCK_TOLERANCE_US ? doubt_us : 0;
     doubt.is_disputed |= x->kind == STEP_OF_CLOCKS && x->offset_us > s->time.offset_us;
@@ -193,14 +193,20 @@ static bool follows_earlier_release(const struct meta_server *s)
     return s->fsm.tso_limit != timekeeper_limit(s->fsm.tso_limit);
 }
 
+/* An earlier release ignores the lead, so its timestamps may have stood still. */
+static bool has_unknown_past(struct meta_server *s, int64_t change_us)
+{
+    return follows_earlier_release(s) && (change_us < -RESTART_US || lead_us(s) != 0);
+}
+
 void timekeeper_lead(struct meta_server *s)
 {
     s->time = (struct timekeeper){};
     resume(s);
     int64_t offset_us = first_offset_us(s), change_us = offset_us - s->time.offset_us;
     bool is_continuous = has_continuous_clock(s), is_new = s->tso.last == 0;
-    if (!is_new && llabs(change_us) > RESTART_US &&
-        (!is_continuous || (change_us < 0 && follows_earlier_release(s)))) {
+    if (!is_new &&
+        (has_unknown_past(s, change_us) || (llabs(change_us) > RESTART_US && !is_continuous))) {
         return;
     }
     set_offset(s, offset_us);
@@ -223,10 +229,10 @@ struct status *timekeeper_start(struct fiber *f, struct meta_server *s)
     uint64_t term = s->term;
     resume(s);
     int64_t offset_us = first_offset_us(s), least_us = witnessed_us(s) - monotonic_us(s);
-    if (offset_us > s->time.offset_us) {
-        TRY(take_step(f, s, offset_us, STEP_OVER_SILENCE));
-    } else if (follows_earlier_release(s)) {
+    if (has_unknown_past(s, offset_us - s->time.offset_us)) {
         TRY(take_step(f, s, offset_us, STEP_FROM_UNKNOWN));
+    } else if (offset_us > s->time.offset_us) {
+        TRY(take_step(f, s, offset_us, STEP_OVER_SILENCE));
     } else if (doubt_of(s).ms != 0) {
         TRY(take_step(f, s, offset_us > least_us ? offset_us : least_us, STEP_OF_CLOCKS));
     }

@@ -431,6 +431,7 @@ static struct status *store_mark(struct fiber *f, struct rounds *x, uint64_t mom
     next.confirmed = x->progress.confirmed;
     next.comparisons = x->progress.comparisons;
     next.rescued_ms = x->progress.rescued_ms;
+    next.clock_log = x->progress.clock_log;
     crash_at(CRASH_STANDBY_WRITTEN);
     struct status *st = marks_store(f, x->run, changes, &next);
     if (st != NULL) {

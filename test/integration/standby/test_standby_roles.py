@@ -21,6 +21,7 @@ import time
 
 import psycopg2
 
+import wall_clocks
 from cluster import BIN, query
 from postgres import Postgres
 from server import Server, await_that, expect, expect_text
@@ -499,6 +500,26 @@ def slow_clock(stack):
     await_that(lambda: b.status()["lag"] > "00:00:06", "the primary sees the lag", PATIENCE_S)
 
 
+def corrected_clock(stack):
+    """The primary's timestamps stay ahead of its clock, and the standby still chooses a moment by its time."""
+    a, b = Site(stack.enter_context(Server())), site(stack)
+    start_later(a, 0)
+    a.sql("CREATE TABLE t AS SELECT 1 AS k")
+    for seconds in 7200, 0:
+        wall_clocks.set_clock(a.nodes, seconds)
+        wall_clocks.await_time(a.nodes.connect(), seconds)
+    b.standby("create", a.connection, "--delay", "10m")
+    a.sql("INSERT INTO t VALUES (2)")
+    b.catch_up(a, "stored_ts")
+    await_that(lambda: b.sql("SELECT stored BETWEEN now() - '1 min'::interval AND now() + '1 min' FROM sherd_standby")[0][0],
+               "the standby shows the true time", PATIENCE_S)
+    [(at,)] = b.sql("SELECT (stored + '1 ms')::text FROM sherd_standby")
+    a.sql("DELETE FROM t")
+    b.catch_up(a, "stored_ts")
+    b.standby("promote", "--at", at)
+    same(b.sql("SELECT count(*) FROM t"), [(2,)])
+
+
 def unfinished_move(stack):
     """The old primary tells of its end once, and the new one does not wait for it."""
     a, b = pair(stack, "CREATE EXTENSION vector; CREATE TABLE t (k int PRIMARY KEY, e vector(2)) WITH (sharding = 'hash', shards = 2); "
@@ -678,7 +699,7 @@ def main():
     quick = [drill, split_brain, refusals, loss, forgotten_switchover]
     slow = [interruptions, failing_link, unfinished_work, neighbours, silent_primary, late_standby, idle_source, scheduled_jobs,
             unfinished_copy, cancelled, ended_pair, unfinished_move, unfinished_backup, earlier_moments, forgotten_demotion,
-            hold_in_outage, fast_clock, slow_clock, long_demotion, default_role, resumed_primary, snapshot_before_start,
+            hold_in_outage, fast_clock, slow_clock, corrected_clock, long_demotion, default_role, resumed_primary, snapshot_before_start,
             run_in_abandoned_switchover, slow_rejoin, playbook, endurance]
     return run_chosen(quick, slow, args)
 

@@ -95,6 +95,17 @@ static void a_stop_ages_nothing_until_it_is_confirmed(void **state)
     assert_int_equal(aged(&log, 1010, 950), 60);
 }
 
+static void undoing_a_confirmed_step_back_ages_nothing(void **state)
+{
+    (void)state;
+    SCOPED_BUF(log);
+    add(&log, 1000, 1000, 600, STEP_OF_CLOCKS);
+    confirm(&log, 1005);
+    add(&log, 1010, 1010, 0, STEP_OF_CLOCKS);
+    confirm(&log, 1020);
+    assert_int_equal(aged(&log, 1020, 100), 920);
+}
+
 static void a_stop_uses_up_the_lead(void **state)
 {
     (void)state;
@@ -138,6 +149,7 @@ int main(void)
         cmocka_unit_test(an_empty_log_changes_nothing),
         cmocka_unit_test(a_corrected_jump_hides_only_its_own_time),
         cmocka_unit_test(a_stop_ages_nothing_until_it_is_confirmed),
+        cmocka_unit_test(undoing_a_confirmed_step_back_ages_nothing),
         cmocka_unit_test(a_stop_uses_up_the_lead),
         cmocka_unit_test(times_before_an_unknown_jump_are_refused),
         cmocka_unit_test(a_full_log_forgets_but_does_not_guess),
