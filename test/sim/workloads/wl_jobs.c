@@ -130,7 +130,7 @@ static void add_expired_rows(struct fiber *f, struct client *c)
     if (state.is_set_up && world_may(state.batch_count, CHANGES_MAX)) {
         client_begin(f, c);
         status_free(sql(f, c, NULL,
-                        "INSERT INTO visit SELECT %d + i, now() - interval '2 days' FROM "
+                        "INSERT INTO visit SELECT %d + i, '2000-01-01' FROM "
                         "generate_series(1, %d) i",
                         EXPIRED_ROWS * state.batch_count++, EXPIRED_ROWS));
     }
