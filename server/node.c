@@ -62,6 +62,7 @@
 
 #define HEARTBEAT_MS 1000
 #define SPACE_LOOK_MS 100
+#define TIME_LOOK_MS 20
 #define WITNESS_WAIT_MS 500  /* less than it takes until the first election */
 #define DOUBT_AFTER_MS 2000  /* a start that takes longer asks who the others are */
 
@@ -224,6 +225,12 @@ static struct status *await_heartbeat(struct fiber *f, struct node *n)
     return NULL;
 }
 
+static bool has_agreed_time(struct node *n)
+{
+    struct clock_news news;
+    return cluster_clock_get(n->loop, &news) && news.is_agreed;
+}
+
 static void heartbeat_fiber(struct fiber *f, void *arg)
 {
     struct node *n = arg;
@@ -231,6 +238,7 @@ static void heartbeat_fiber(struct fiber *f, void *arg)
     struct clock_exchange clock = {};
     struct folder_ids folders = {};
     struct cores_use cores = {0};
+    uint64_t patience_ns = loop_clock_ns(n->loop) + ms_to_ns(HEARTBEAT_MS * 3);
     while (!n->is_stopping) {
         struct arena *a = arena_create(0);
         Sherd__V1__MetaHeartbeatRequest q = SHERD__V1__META_HEARTBEAT_REQUEST__INIT;
@@ -265,7 +273,8 @@ static void heartbeat_fiber(struct fiber *f, void *arg)
             arena_destroy(a);
             continue;
         }
-        if (st != NULL) {
+        bool is_heard = st == NULL;
+        if (!is_heard) {
             LOGD("server", "heartbeat: %s", st->message);
             if (strcmp(st->sqlstate, META_SQLSTATE_OUSTED) == 0) {
                 fatal("%s", st->message);
@@ -293,14 +302,19 @@ static void heartbeat_fiber(struct fiber *f, void *arg)
             }
         }
         health_tell(n);
-        gate_open(&n->heartbeat_tried);
+        /* A node serves once it has the time of a majority, and not only that of the leader. */
+        bool awaits_time = is_heard && !has_agreed_time(n) && loop_clock_ns(n->loop) < patience_ns;
+        if (!awaits_time) {
+            gate_open(&n->heartbeat_tried);
+        }
         quorum_watch(n);
         rejoin_watch_log(n);
         store_folders_watch(n->config->data_dir, &folders);
         node_stores_share_cache(n);
         log_sweep_consider(n);
         arena_destroy(a);
-        if (status_consume(await_heartbeat(f, n))) {
+        if (status_consume(awaits_time ? fiber_sleep(f, ms_to_ns(TIME_LOOK_MS))
+                                       : await_heartbeat(f, n))) {
             break;
         }
     }

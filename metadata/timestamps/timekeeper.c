@@ -85,6 +85,17 @@ static int64_t unwitnessed_us(struct meta_server *s)
     return time_us(s) + lead_us(s) - us_of(s->time.witnessed_ts);
 }
 
+static bool is_recent(struct meta_server *s, uint64_t when_ns)
+{
+    return when_ns != 0 && monotonic_us(s) - (int64_t)(when_ns / 1000) < 2 * CLOCK_AGREEMENT_US;
+}
+
+/* Both clocks of this machine run fast, so its monotonic clock is no witness. */
+static bool is_racing(struct meta_server *s)
+{
+    return is_recent(s, s->time.racing_ns);
+}
+
 static int64_t settling_us(int64_t step_us)
 {
     return step_us < SETTLING_US ? step_us : SETTLING_US;
@@ -108,7 +119,7 @@ static struct status *put_step(struct meta_batch *b, void *ctx)
     }
     int64_t new_us = monotonic_us(s) + x->offset_us;
     uint64_t now_ts = ts_of(time_us(s) + lead_us(s)), present = max_u64(s->tso.last + 1, now_ts);
-    bool is_witnessed = unwitnessed_us(s) < CLOCK_AGREEMENT_US;
+    bool is_witnessed = unwitnessed_us(s) < CLOCK_AGREEMENT_US && !is_racing(s);
     struct clock_step step = {.from = is_witnessed ? now_ts : s->time.witnessed_ts,
                               .to = max_u64(ts_of(us_of(present) + MS_US), ts_of(new_us)),
                               .kind = x->kind};
@@ -279,6 +290,9 @@ void timekeeper_take(struct meta_server *s, struct meta_node_seen *seen,
                reading->leader_us < now_us + CLOCK_TOLERANCE_US) {
         v->most_us = reading->offset_us;
         v->least_us = reading->offset_us - reading->error_us;
+        if (now_us - reading->leader_us - reading->error_us > SECOND_US) { /* Or it was slow. */
+            s->time.gained_ns = loop_clock_ns(s->loop);
+        }
     } else { /* It rests on a reply from before an election, or a jump of a monotonic clock. */
         v->state = VOTE_NONE;
         return;
@@ -366,7 +380,7 @@ static int64_t hold_off(struct meta_server *s, int64_t offset_us, uint64_t now_t
 static bool has_witnesses(struct meta_server *s, const struct majority *m)
 {
     return m->reached_us > s->time.offset_us - CLOCK_TOLERANCE_US ||
-           (doubt_of(s).ms == 0 && unwitnessed_us(s) < CLOCK_AGREEMENT_US);
+           (doubt_of(s).ms == 0 && unwitnessed_us(s) < CLOCK_AGREEMENT_US && !is_racing(s));
 }
 
 static void slew(struct meta_server *s, int64_t change_us, int64_t passed_us)
@@ -389,11 +403,18 @@ struct status *timekeeper_look(struct fiber *f, struct meta_server *s)
     }
     t->looked_ns = now_ns;
     uint64_t now_ts = ts_of(time_us(s) + lead_us(s));
+    if (is_recent(s, t->gained_ns) && m.reached_us < t->offset_us - CLOCK_TOLERANCE_US) {
+        t->racing_ns = now_ns;
+    }
     m.offset_us = has_witnesses(s, &m) ? m.offset_us : m.reached_us;
     int64_t change_us = hold_off(s, m.offset_us, now_ts) - t->offset_us;
     if (llabs(change_us) > CLOCK_TOLERANCE_US) {
         TRY(take_step(f, s, t->offset_us + change_us, STEP_OF_CLOCKS));
         t->agreed_ns = t->offset_us == m.offset_us ? now_ns : 0;
+        return nullptr;
+    }
+    if (is_racing(s)) {
+        t->agreed_ns = 0;
         return nullptr;
     }
     /* A machine that wakes takes both its clocks from one chip, so a long sleep is like a stop. */

@@ -30,7 +30,9 @@ struct timekeeper {
     uint64_t looked_ns;
     uint64_t behind_since; /* the timestamp since which the majority is held off by W3; or 0 */
     int64_t behind_us;     /* by how much */
-    bool is_started;       /* Until then the oracle opens no window. */
+    uint64_t gained_ns; /* when the monotonic clock last seemed to gain on that of another node */
+    uint64_t racing_ns; /* when the wall clocks last confirmed that */
+    bool is_started;    /* Until then the oracle opens no window. */
     bool is_stepping;
 };
 

@@ -16,10 +16,10 @@ def set_clock(server, seconds):
     os.rename(f"{server.dir}/clock.new", f"{server.dir}/clock")
 
 
-def give_clock(server, seconds=0):
-    """Before the server starts."""
+def give_clock(server, seconds=0, kind="WALL_CLOCK"):
+    """Before the server starts. ALL_CLOCKS moves the monotonic clock too."""
     set_clock(server, seconds)
-    server.environment.update(LD_PRELOAD=library("wall_clock"), WALL_CLOCK=f"{server.dir}/clock",
+    server.environment.update(LD_PRELOAD=library("wall_clock"), **{kind: f"{server.dir}/clock"},
                               ASAN_OPTIONS=os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0")
 
 

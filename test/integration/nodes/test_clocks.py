@@ -3,6 +3,7 @@
 import contextlib
 import re
 import sys
+import time
 
 import psycopg2
 
@@ -21,10 +22,10 @@ KEPT = """SELECT (SELECT count(*) FROM visit), (SELECT count(*) FROM pg_database
 class Site:
     """A cluster with one of each thing that expires within a week."""
 
-    def __init__(self, stack, nodes, values=None):
+    def __init__(self, stack, nodes, values=None, clocks="WALL_CLOCK"):
         self.n = stack.enter_context(Servers(nodes, values, start=False))
         for server in self.n.values():
-            give_clock(server)
+            give_clock(server, kind=clocks)
             server.values["backup.directories"] = f"[{self.n[1].dir}]"
         self.n.start(*self.n)
         self.db = self.n.connect()
@@ -44,6 +45,9 @@ class Site:
 
     def left(self):
         return query(self.db, KEPT, (self.first,))[0]
+
+    def leader(self):
+        return int(re.search(r"metadata leader: node (\d)", self.n.sherd("status")[1])[1])
 
     def set_clocks(self, seconds):
         for server in self.n.values():
@@ -77,7 +81,7 @@ class Site:
 
 def the_leaders_clock_is_ahead(stack):
     s = Site(stack, 3)
-    leader = int(re.search(r"metadata leader: node (\d)", s.n.sherd("status")[1])[1])
+    leader = s.leader()
     set_clock(s.n[leader], YEAR)
     s.await_status(f"the clock of node {leader} is {YEAR} s ahead", 1)
     s.db = s.n.connect(leader)
@@ -88,6 +92,31 @@ def the_leaders_clock_is_ahead(stack):
     expect_text(try_confirm(s.n[leader].ports["grpc"]).stderr, "nothing was confirmed")
     set_clock(s.n[leader], 0)
     s.await_status("", 0)
+
+
+def the_leaders_clocks_run_fast(stack):
+    s = Site(stack, 3, {"raft.election_ms": 2000}, "ALL_CLOCKS")
+    leader = s.leader()
+    s.db = s.n.connect(leader % 3 + 1)
+    query(s.db, "INSERT INTO visit VALUES (now() - interval '1 day' + interval '25 s')")
+    begin = time.monotonic()
+    while (passed := time.monotonic() - begin) < 7:
+        set_clock(s.n[leader], 4 * passed)
+        time.sleep(0.05)
+    expect(s.left()[0] == 101 and ahead_s(s.db) < 15, f"{s.left()[0]} rows are left, and the time is {ahead_s(s.db)} s ahead")
+
+
+def one_clock_is_wrong_at_a_start(stack):
+    """The time may resume from the end of the last window of timestamps, which is some seconds ahead."""
+    n = stack.enter_context(Servers(3, start=False))
+    for wrong in n:
+        for number, server in n.items():
+            give_clock(server, YEAR if number == wrong else 0)
+        n.start(*n)
+        times = [ahead_s(n.connect(number)) for number in n]
+        expect(max(map(abs, times)) < 10, f"with a wrong clock on node {wrong}, the first statements are {times} s ahead")
+        for server in n.values():
+            server.stop()
 
 
 def all_clocks_jump_and_are_corrected(stack):
@@ -189,5 +218,5 @@ def run(case):
 
 if __name__ == "__main__":
     CASES = (the_leaders_clock_is_ahead, all_clocks_jump_and_are_corrected, a_start_comes_a_week_later, a_jump_that_lasts_needs_no_operator,
-             one_of_two_starts_a_year_later, all_clocks_are_set_back)
+             one_of_two_starts_a_year_later, all_clocks_are_set_back, the_leaders_clocks_run_fast, one_clock_is_wrong_at_a_start)
     sys.exit(run_cases([(c.__name__, lambda c=c: run(c)) for c in CASES if c.__name__ in sys.argv or len(sys.argv) == 1]))
