@@ -4,6 +4,7 @@
 #include "base/mem.h"
 #include "plan_history.h"
 #include "redact.h"
+#include "router_shared.h"
 #include "stats.h"
 
 #include <stdio.h>
@@ -276,6 +277,27 @@ static Sherd__V1__RelationUsage *relation_of(struct router *r, const Sherd__V1__
 Sherd__V1__RelationUsage *usage_of_database(struct router *r, uint32_t database)
 {
     return counters_of(r, database, 0, database);
+}
+
+static struct status *forget_relation(struct fiber *, struct router *r, void *arg)
+{
+    uint32_t oid = *(const uint32_t *)arg;
+    for (struct counted **at = &r->usage->relations[oid % BUCKETS]; *at != NULL;
+         at = &(*at)->next) {
+        struct counted *e = *at;
+        if (e->v.oid == oid) {
+            *at = e->next;
+            mem_free(e);
+            r->usage->relation_count--;
+            break;
+        }
+    }
+    return NULL;
+}
+
+struct status *usage_forget_relation(struct fiber *f, struct router *r, uint32_t oid)
+{
+    return router_call_all(f, r, forget_relation, &oid);
 }
 
 static void count_rows(Sherd__V1__RelationUsage *v, enum plan_tag how, uint64_t rows)

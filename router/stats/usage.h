@@ -59,6 +59,10 @@ void usage_write(struct router *r, const Sherd__V1__TableDesc *t, enum plan_tag 
 /* A conflict on one of its rows, after which the statement ran again or failed. */
 void usage_conflict(struct router *r, const Sherd__V1__TableDesc *t, bool is_retried);
 
+/* A new table or index has the id of a dropped one. All loops forget what they have counted. */
+struct status *usage_forget_relation(struct fiber *f, struct router *r,
+                                     uint32_t oid) STATUS_MUST_CHECK;
+
 /* The counters of a database. The pointer is valid until the next call of this header. */
 Sherd__V1__RelationUsage *usage_of_database(struct router *r, uint32_t database);
 

@@ -11,6 +11,7 @@
 #include "router_internal.h"
 #include "schema/database_lock.h"
 #include "schema/object_ids.h"
+#include "stats/usage.h"
 
 #include "base/log.h"
 #include "base/mem.h"
@@ -52,9 +53,12 @@ static struct status *allocate(struct ddl *d, uint32_t schema_id, enum temporary
                                struct temporary_id *out)
 {
     *out = (struct temporary_id){0};
-    return d->x != NULL && d->schema != NULL && schema_id == d->x->env.temp_schema
-               ? temporary_ids_take(d->f, d->schema, kind, out)
-               : ddl_allocate(d, 1, &out->id);
+    if (d->x == NULL || d->schema == NULL || schema_id != d->x->env.temp_schema) {
+        return ddl_allocate(d, 1, &out->id);
+    }
+    TRY(temporary_ids_take(d->f, d->schema, kind, out));
+    bool is_counted = kind == TEMPORARY_TABLE || kind == TEMPORARY_PART;
+    return is_counted ? usage_forget_relation(d->f, d->router, out->id) : NULL;
 }
 
 struct status *allocate_in_schema(struct ddl *d, uint32_t schema_id, enum temporary_kind kind,

@@ -82,6 +82,7 @@ def a_table_inherits_nothing(s):
         create_with_id(db, oid, "t", "(id int PRIMARY KEY, v text)")
         expect(query(db, "SELECT * FROM pg_stats WHERE tablename = 't'") == [], "it has the statistics of an earlier table")
         expect(query(db, "SELECT obj_description(oid), relacl FROM pg_class WHERE relname = 't'") == [(None, None)], "it has old rights")
+        expect(query(db, "SELECT * FROM pg_stat_user_tables WHERE relname = 't' AND n_tup_ins > 0") == [], "it has old counters")
         expect(query(db, "TABLE t") == [], "it has the rows of an earlier table")
         query(db, "INSERT INTO t VALUES (1, 'own'); COMMIT")
         if db is new:
