@@ -12,6 +12,7 @@
 #include <inttypes.h>
 
 constexpr int64_t SECOND_US = 1'000'000;
+constexpr int64_t DAY_S = 86400;
 constexpr uint64_t CHECK_NS = 100'000'000;
 /* A short jump lasts long enough to be believed, and a start believes one of a minute. */
 constexpr int64_t SLACK_US = 90 * SECOND_US;
@@ -81,10 +82,24 @@ void wrong_clocks_start(void)
     check(nullptr);
 }
 
+/* The first agreement defines a cluster's time. No witness could tell that its clocks were wrong. */
+static bool has_agreed(void)
+{
+    bool has = false;
+    for (uint64_t id = 1; id < NODES_MAX; id++) {
+        struct cluster_node *n = &world.cluster.nodes[id];
+        has |= n->is_up && n->is_booted && cluster_clock_witnessed_us(n->loop) != 0;
+    }
+    return has;
+}
+
 void wrong_clocks_strike(uint64_t node_id)
 {
-    static const int64_t lengths_s[] = {
-        1, 3, 10, 300, 3600, 86400, 86400 * 30, 86400 * 365, INT64_C(86400) * 3650};
+    if (!has_agreed()) {
+        return;
+    }
+    static const int64_t lengths_s[] = {1,     3,          10,          300,         3600,
+                                        DAY_S, 30 * DAY_S, 365 * DAY_S, 3650 * DAY_S};
     int64_t offset_us = lengths_s[below(sizeof(lengths_s) / sizeof(*lengths_s))] * SECOND_US;
     offset_us = below(3) == 0 ? -offset_us : offset_us;
     uint64_t until_ns = now() + (UINT64_C(10000000) << below(12)), share = below(3);
