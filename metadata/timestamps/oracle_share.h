@@ -22,8 +22,8 @@ struct meta_server;
 
 /* Belongs to the metadata client of loop 0. */
 struct oracle_share {
-    struct tso *tso;   /* atomic; NULL while the node has no metadata server */
-    uint64_t until_ns; /* atomic; the end of the lease, or 0 */
+    struct tso *tso;    /* atomic; NULL while the node has no metadata server */
+    uint64_t until_ns;  /* atomic; the end of the lease, or 0 */
     uint64_t copied_ns; /* atomic; when that was checked (base/loop/lease_guard.h) */
     struct metric *taken;
 };

@@ -53,7 +53,7 @@ struct exchange {
     char client[HOST_BYTES];
     struct buf body;
     struct incoming_claim claim; /* for the body */
-    bool is_long; /* its body counts in long_bodies */
+    bool is_long;                /* its body counts in long_bodies */
     bool is_refused, is_posted;
     atomic_uint code; /* of the answer; 0 until `answer` is complete */
     struct buf answer;

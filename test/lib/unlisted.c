@@ -13,5 +13,6 @@ struct dirent *readdir(DIR *dir)
         errno = EIO;
         return NULL;
     }
-    return ((typeof(&readdir))dlsym(RTLD_NEXT, "readdir"))(dir);
+    struct dirent *(*next)(DIR *) = (typeof(next))dlsym(RTLD_NEXT, "readdir");
+    return next(dir);
 }

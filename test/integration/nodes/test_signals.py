@@ -335,7 +335,7 @@ def main():
         node.start()
         cases = [(f.__name__, lambda f=f: f(node)) for f in (head_requests, held_connections)]
         cases += [(f.__name__, f) for f in (wrong_passwords, warning_outlasts_restarts, monitor_without_majority,
-                                             job_commits_without_majority)]
+                                            job_commits_without_majority)]
         failed = run_cases(cases + [(f"stopped_loop_{i}", lambda i=i: stopped_loop(node, i)) for i in (0, 1)])
     if subprocess.run(["unshare", "--net", "sh", "-c", "nft list ruleset"], capture_output=True, check=False).returncode != 0:
         print("skipped: blocking ports needs root and nftables")
