@@ -94,6 +94,23 @@ def a_table_inherits_nothing(s):
     new.close()
 
 
+def a_held_cursor_loses_its_row_type(s):
+    with contextlib.closing(s.connect()) as db:
+        query(db, "CREATE TEMP TABLE t (a int, b int); INSERT INTO t VALUES (1, 2), (3, 4)")
+        oid = query(db, "SELECT 't'::regclass::oid")[0][0]
+        for name, column in {"whole": "t", "many": "ARRAY[t]", "field": "a"}.items():
+            query(db, f"DECLARE {name} CURSOR WITH HOLD FOR SELECT {column} FROM t ORDER BY a")
+        query(db, "TRUNCATE t; ALTER TABLE t ADD c int")
+        expect(query(db, "FETCH whole") == [("(1,2,)",)], "a change of the table ends the cursor")
+        query(db, "DROP TABLE t")
+        fails(db, "FETCH whole", "42704")
+        fails(db, "FETCH many", "42704")
+        create_with_id(db, oid, "t", "(z text)")
+        query(db, "COMMIT")
+        fails(db, "FETCH whole", "42704")
+        expect(query(db, "FETCH ALL field") == [(1,), (3,)], "a cursor needs its table")
+
+
 def a_sequence_inherits_nothing(s):
     with contextlib.closing(s.connect()) as db:
         query(db, "CREATE TEMP TABLE t (id serial); INSERT INTO t DEFAULT VALUES")
@@ -121,7 +138,7 @@ def main():
     with Server() as s:
         s.start()
         fill_lists(s)
-        cases = (no_way_to_end_uses_ids, a_table_inherits_nothing, a_sequence_inherits_nothing,
+        cases = (no_way_to_end_uses_ids, a_table_inherits_nothing, a_sequence_inherits_nothing, a_held_cursor_loses_its_row_type,
                  a_session_keeps_a_schema_that_was_rolled_back)
         return run_cases([(case.__name__.replace("_", " "), lambda case=case: case(s)) for case in cases])
 
