@@ -323,7 +323,7 @@ def hours_pass(stack):
     w.sees("TrialRestoreOverdue", "no successful trial restore", label='archive="a"')
     w.sees("LongTransaction", f"session {old.get_backend_pid()}")
     w.sees("GarbageCollectionHeldBack", 'archive "a" holds back', label='holder="archive"')
-    query(db, "ALTER SYSTEM SET sherd.max_slot_lag = '1h'")
+    query(db, "ALTER SYSTEM SET sherd.max_slot_lag = '1s'")  # A node grants this long after its start, by its monotonic clock.
     w.sees("SlotLost", "sherd.max_slot_lag", label=f'slot="{way_back}"')
     w.sees("WayBackDead", "its slot is lost")
     query(db, f"CREATE PUBLICATION {way_back}")
