@@ -701,6 +701,8 @@ static void go_on(struct install_recv *r)
     case REPLACING:
         r->step = INSTALLING;
         submit_op(r, LOG_INSTALL);
+        r->op.home = g->host->home; /* A copy of the store from before now may be in pieces. */
+        r->op.flush_number = damage_flush_number(g->host, g->host->opt.state);
         r->op.index = g->first_index;
         r->op.last = raft_log_term(&g->raft, r->snapshot.index) == r->snapshot.term &&
                              !bug_on(BUG_INSTALL_DROPS_ENTRIES)
@@ -840,6 +842,8 @@ struct status *install_recover(struct fiber *f, struct group *g)
     struct recover_wait install = {.op = {.kind = LOG_INSTALL}};
     struct log_snapshot snapshot = image->mark;
     install.op.snapshot = &snapshot;
+    install.op.home = g->host->home;
+    install.op.flush_number = damage_flush_number(g->host, g->host->opt.state);
     install.op.index = image->first_index;
     uint64_t last = image->first_index + image->count - 1;
     bool is_in_log = snapshot.index < image->first_index ||
