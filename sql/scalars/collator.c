@@ -425,7 +425,12 @@ FUNC(fn_collated_key)
                     ctx->call->func->id == FUNC_ID_COLLATED_PACK, out);
 }
 
-FUNC(fn_collated_key_each)
+typedef struct status *(*element_fn)(struct eval_ctx *ctx, struct datum text,
+                                     const struct datum *locale, struct datum *out);
+
+/* The arguments are an array and a locale. The result has the same shape, and elements of `type`. */
+static struct status *map_elements(struct eval_ctx *ctx, const struct datum *args, element_fn map,
+                                   type_oid type, struct datum *out)
 {
     struct array_shape shape;
     int n;
@@ -433,17 +438,26 @@ FUNC(fn_collated_key_each)
     struct datum *each = array_elements(ctx->arena, args, &n);
     size_t bytes = 0;
     for (int i = 0; i < n; i++) {
-        struct datum text = each[i];
-        if (!text.is_null) {
-            TRY(make_key(ctx, type_element(func_call_arg_type(ctx, 0)), &text, &args[1], false,
-                         &each[i]));
+        if (!each[i].is_null) {
+            TRY(map(ctx, each[i], &args[1], &each[i]));
             bytes += each[i].len;
         }
     }
     TRY(arena_reserve(ctx->arena, bytes + (size_t)n * sizeof(struct datum)));
     array_shape(args, &shape);
-    *out = array_build_shape(ctx->arena, TYPE_BYTEA, each, &shape);
+    *out = array_build_shape(ctx->arena, type, each, &shape);
     return NULL;
+}
+
+static struct status *key_of_element(struct eval_ctx *ctx, struct datum text,
+                                     const struct datum *locale, struct datum *out)
+{
+    return make_key(ctx, type_element(func_call_arg_type(ctx, 0)), &text, locale, false, out);
+}
+
+FUNC(fn_collated_key_each)
+{
+    return map_elements(ctx, args, key_of_element, TYPE_BYTEA, out);
 }
 
 FUNC(fn_collated_unpack)
@@ -621,22 +635,13 @@ FUNC(fn_collated_case)
     return change_case(ctx, ctx->call->func->id, datum_slice(args), &args[1], out);
 }
 
+static struct status *lower_element(struct eval_ctx *ctx, struct datum text,
+                                    const struct datum *locale, struct datum *out)
+{
+    return change_case(ctx, FUNC_ID_COLLATED_LOWER, datum_slice(&text), locale, out);
+}
+
 FUNC(fn_collated_lower_each)
 {
-    struct array_shape shape;
-    int n;
-    TRY(arena_reserve(ctx->arena, (size_t)array_count(args) * sizeof(struct datum) * 2));
-    struct datum *each = array_elements(ctx->arena, args, &n);
-    size_t bytes = 0;
-    for (int i = 0; i < n; i++) {
-        if (!each[i].is_null) {
-            TRY(change_case(ctx, FUNC_ID_COLLATED_LOWER, datum_slice(&each[i]), &args[1],
-                            &each[i]));
-            bytes += each[i].len;
-        }
-    }
-    TRY(arena_reserve(ctx->arena, bytes + (size_t)n * sizeof(struct datum)));
-    array_shape(args, &shape);
-    *out = array_build_shape(ctx->arena, TYPE_TEXT, each, &shape);
-    return NULL;
+    return map_elements(ctx, args, lower_element, TYPE_TEXT, out);
 }
