@@ -63,6 +63,7 @@
 #define HEARTBEAT_MS 1000
 #define SPACE_LOOK_MS 100
 #define TIME_LOOK_MS 20
+#define TIME_TELL_MS 5000
 #define WITNESS_WAIT_MS 500  /* less than it takes until the first election */
 #define DOUBT_AFTER_MS 2000  /* a start that takes longer asks who the others are */
 
@@ -238,7 +239,7 @@ static void heartbeat_fiber(struct fiber *f, void *arg)
     struct clock_exchange clock = {};
     struct folder_ids folders = {};
     struct cores_use cores = {0};
-    uint64_t patience_ns = loop_clock_ns(n->loop) + ms_to_ns(HEARTBEAT_MS * 3);
+    uint64_t tell_ns = loop_clock_ns(n->loop) + ms_to_ns(TIME_TELL_MS);
     while (!n->is_stopping) {
         struct arena *a = arena_create(0);
         Sherd__V1__MetaHeartbeatRequest q = SHERD__V1__META_HEARTBEAT_REQUEST__INIT;
@@ -273,13 +274,13 @@ static void heartbeat_fiber(struct fiber *f, void *arg)
             arena_destroy(a);
             continue;
         }
-        bool is_heard = st == NULL;
-        if (!is_heard) {
+        bool is_gone = st != NULL && strcmp(st->sqlstate, META_SQLSTATE_GONE) == 0;
+        if (st != NULL) {
             LOGD("server", "heartbeat: %s", st->message);
             if (strcmp(st->sqlstate, META_SQLSTATE_OUSTED) == 0) {
                 fatal("%s", st->message);
             }
-            if (n->is_up && !n->is_stopping && strcmp(st->sqlstate, META_SQLSTATE_GONE) == 0) {
+            if (n->is_up && !n->is_stopping && is_gone) {
                 n->is_gone = true;
                 fiber_wake(n->starter);
             }
@@ -303,18 +304,22 @@ static void heartbeat_fiber(struct fiber *f, void *arg)
         }
         health_tell(n);
         /* A node serves once it has the time of a majority, and not only that of the leader. */
-        bool awaits_time = is_heard && !has_agreed_time(n) && loop_clock_ns(n->loop) < patience_ns;
+        bool awaits_time = !is_gone && !has_agreed_time(n);
+        bool is_late = loop_clock_ns(n->loop) >= tell_ns;
         if (!awaits_time) {
             gate_open(&n->heartbeat_tried);
+        } else if (is_late && !n->awaits_time) {
+            quorum_tell_of_wait(n);
         }
+        n->awaits_time = awaits_time && is_late;
         quorum_watch(n);
         rejoin_watch_log(n);
         store_folders_watch(n->config->data_dir, &folders);
         node_stores_share_cache(n);
         log_sweep_consider(n);
         arena_destroy(a);
-        if (status_consume(awaits_time ? fiber_sleep(f, ms_to_ns(TIME_LOOK_MS))
-                                       : await_heartbeat(f, n))) {
+        if (status_consume(awaits_time && !is_late ? fiber_sleep(f, ms_to_ns(TIME_LOOK_MS))
+                                                   : await_heartbeat(f, n))) {
             break;
         }
     }

@@ -1,12 +1,15 @@
 /* See quorum.h. */
 #include "quorum.h"
 
+#include "api/clock_log.h"
 #include "api/pb.h"
 #include "base/log.h"
+#include "base/loop/host_clock.h"
 #include "base/scoped.h"
 #include "links/links.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 
 #define LOST_AFTER_MS 5000 /* without an answer to a heartbeat; an election takes less */
 #define LOG_EVERY_MS 60000
@@ -161,9 +164,30 @@ static struct status *diagnose(struct node *n, int *out_missing)
     return add_cause(n, st);
 }
 
+static struct status *why_no_time(const struct node *n)
+{
+    SCOPED_ARENA(a);
+    return status_hint(status_new(UNAVAILABLE,
+                                  "this node is starting and waits until a majority of the nodes' "
+                                  "clocks agree. Its own shows %s",
+                                  time_text(a, loop_host_wall_us(n->loop) / 1000)),
+                       "Correct the clock that is wrong, or start the nodes that are down.");
+}
+
+void quorum_tell_of_wait(const struct node *n)
+{
+    struct status *st = why_no_time(n);
+    LOGW("server", "%s. %s", st->message, st->hint);
+    (void)fprintf(stderr, "sherdd: %s. %s\n", st->message, st->hint);
+    status_free(st);
+}
+
 /* A node that has not heard from the metadata group knows its peers only from its identity or its configuration. */
 static struct status *why_not_up(struct node *n)
 {
+    if (n->awaits_time) {
+        return why_no_time(n);
+    }
     const struct identity *id = &n->identity;
     int count = id->peer_count > 0 ? id->peer_count : n->config->peer_count, missing = 0;
     SCOPED_BUF(names);

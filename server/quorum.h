@@ -11,6 +11,8 @@
 
 #include "node.h"
 
+/* Says in the log and on the standard error that the start waits for the time. */
+void quorum_tell_of_wait(const struct node *n);
 /* Called after each heartbeat, answered or not. It updates the metrics and the log. */
 void quorum_watch(struct node *n);
 /* NULL unless the node is starting or the contact counts as lost. Otherwise it names the missing nodes and the remedy. */

@@ -34,10 +34,16 @@ struct bisect {
     char **tables;
     int table_count;
     int probe_count;
+    bool
+        has_lead; /* The cluster's time has been set back, so a timestamp does not show its time. */
 };
 
-static const char *moment_text(struct arena *a, uint64_t timestamp)
+static const char *moment_text(const struct bisect *b, uint64_t timestamp)
 {
+    struct arena *a = b->command.a;
+    if (b->has_lead) {
+        return arena_printf(a, "%" PRIu64, timestamp);
+    }
     uint64_t ms = timestamp >> COUNTER_BITS;
     time_t seconds = (time_t)(ms / 1000);
     struct tm tm;
@@ -86,8 +92,7 @@ static sherd_error *probe(struct bisect *b, const char *as_of, struct probe *out
         out->message = arena_strdup(c->a, sherd_error_message(e));
         sherd_error_free(e);
     } else if (e != NULL) {
-        (void)fprintf(stderr, "sherd: the condition fails at %s\n",
-                      moment_text(c->a, out->timestamp));
+        (void)fprintf(stderr, "sherd: the condition fails at %s\n", moment_text(b, out->timestamp));
         return e;
     }
     return branch_run(c, "ROLLBACK");
@@ -124,7 +129,7 @@ static int print_commit(struct bisect *b, const struct probe *commit)
 {
     struct arena *a = b->command.a;
     printf("the condition became %s at commit %s\n", commit->verdict == IS_NULL ? "NULL" : "false",
-           moment_text(a, commit->timestamp));
+           moment_text(b, commit->timestamp));
     struct changes all = {.command = &b->command,
                           .from = arena_printf(a, "%" PRIu64, commit->timestamp - 1),
                           .to = arena_printf(a, "%" PRIu64, commit->timestamp)};
@@ -148,7 +153,7 @@ static int print_limit(struct bisect *b, const struct probe *low, const struct p
         puts("the condition was not true at any time that was tested");
     } else {
         printf("the condition was not true at any time that was tested since %s\n%s: %s\n",
-               moment_text(b->command.a, high->timestamp),
+               moment_text(b, high->timestamp),
                low->verdict == IS_ALTERED ? "a schema change at that moment ends the search"
                                           : "the history ends there",
                low->message);
@@ -161,10 +166,16 @@ static int print_limit(struct bisect *b, const struct probe *low, const struct p
 static int run(struct bisect *b)
 {
     struct branch_command *c = &b->command;
-    const char *now = NULL;
+    const char *now = NULL, *has_lead = NULL;
     struct probe low = {0}, high = {0};
     sherd_error *e = changes_begin(c); /* The session may read the past by default. */
     e = e != NULL ? e : branch_ask(c, "SELECT pg_catalog.sherd_snapshot()", NULL, &now);
+    e = e != NULL ? e
+                  : branch_ask(c,
+                               "SELECT (pg_catalog.sherd_snapshot() >> 20) / 1000 - 10 > "
+                               "extract(epoch FROM pg_catalog.clock_timestamp())",
+                               NULL, &has_lead);
+    b->has_lead = e == NULL && has_lead[0] == 't';
     e = e != NULL ? e : branch_run(c, "ROLLBACK");
     e = e != NULL ? e : probe(b, now, &high);
     if (e == NULL && high.verdict == IS_TRUE) {
@@ -175,7 +186,7 @@ static int run(struct bisect *b)
     if (e == NULL && b->good != NULL) {
         e = probe(b, b->good, &low);
         if (e == NULL && (low.verdict != IS_TRUE || low.timestamp >= high.timestamp)) {
-            printf("the condition is not true at %s%s%s\n", moment_text(c->a, low.timestamp),
+            printf("the condition is not true at %s%s%s\n", moment_text(b, low.timestamp),
                    low.message != NULL ? ": " : "", low.message != NULL ? low.message : "");
             return EXIT_FAILED;
         }

@@ -320,6 +320,7 @@ struct majority {
     int64_t
         offset_us; /* the nearest to the present one that no majority calls too early or too late */
     int64_t reached_us; /* A majority of the clocks may be at least at this offset. */
+    bool is_split;      /* Half of the clocks are far ahead of the other half. */
 };
 
 /* Returns false if too few nodes have voted. */
@@ -345,6 +346,7 @@ static bool find_majority(struct meta_server *s, struct majority *out)
     }
     qsort(least, votes, sizeof(*least), by_value);
     qsort(most, votes, sizeof(*most), by_value);
+    out->is_split = least[majority - 1] - most[votes - majority] > RESTART_US;
     offset_us = offset_us < least[votes - majority] ? least[votes - majority] : offset_us;
     offset_us = offset_us > most[majority - 1] ? most[majority - 1] : offset_us;
     /* The leader's own wall clock is known precisely, and so it is preferred among equals. */
@@ -375,8 +377,7 @@ static int64_t hold_off(struct meta_server *s, int64_t offset_us, uint64_t now_t
     return has_lasted || doubt_of(s).confirmed_at > t->behind_since ? offset_us : t->offset_us;
 }
 
-/* While the votes are split, the monotonic clock decides, but only as the successor of an agreement.
- * Otherwise the earlier clocks do, since nothing expires early by them. */
+/* Where the votes differ, the monotonic clock decides, but only as the successor of an agreement. */
 static bool has_witnesses(struct meta_server *s, const struct majority *m)
 {
     return m->reached_us > s->time.offset_us - CLOCK_TOLERANCE_US ||
@@ -405,6 +406,12 @@ struct status *timekeeper_look(struct fiber *f, struct meta_server *s)
     uint64_t now_ts = ts_of(time_us(s) + lead_us(s));
     if (is_recent(s, t->gained_ns) && m.reached_us < t->offset_us - CLOCK_TOLERANCE_US) {
         t->racing_ns = now_ns;
+    }
+    /* Either half may be right. Rows would expire early by the later clocks, and so would rows that
+     * take their time from the earlier ones. A time that this process has only just assumed is no witness. */
+    if (m.is_split && (!has_witnesses(s, &m) || cluster_clock_witnessed_us(s->loop) == 0)) {
+        t->agreed_ns = 0;
+        return nullptr;
     }
     m.offset_us = has_witnesses(s, &m) ? m.offset_us : m.reached_us;
     int64_t change_us = hold_off(s, m.offset_us, now_ts) - t->offset_us;

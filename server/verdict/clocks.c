@@ -19,7 +19,14 @@ void clock_judge_own(const struct node *n, struct diagnosis *l)
         return;
     }
     int64_t ahead_us = loop_host_offset_us(n->loop) - news.offset_us;
-    if (llabs(ahead_us) > OFF_US) {
+    if (n->awaits_time) {
+        diagnosis_add(
+            l, CONDITION_CLOCK_OFF,
+            "node %" PRIu64
+            " serves no client until a majority of the clocks agree, and its own shows %s",
+            n->identity.node_id, time_text(l->arena, loop_host_wall_us(n->loop) / 1000))
+            ->severity = SEVERITY(CRITICAL);
+    } else if (llabs(ahead_us) > OFF_US) {
         diagnosis_add(l, CONDITION_CLOCK_OFF,
                       "the clock of node %" PRIu64 " is %lld s %s the cluster's time",
                       n->identity.node_id, (llabs(ahead_us) + (SECOND_US / 2)) / SECOND_US,

@@ -135,6 +135,8 @@ def all_clocks_jump_and_are_corrected(stack):
     s.await_status("", 0)
     s.await_jobs()
     query(s.db, "INSERT INTO t VALUES (2)")
+    found = s.n.sherd("bisect", "SELECT count(*) = 1 FROM t")[1]
+    expect(re.search(r"the condition became false at commit \d+\n", found), found)  # Its time would be a year ahead.
     after = s.one("SELECT now()::text")
     await_that(lambda: s.one("SET sherd.read_staleness = '1s'; SELECT count(*) FROM t") == 2, "stale reads advance", 10)
     query(s.db, "RESET sherd.read_staleness; DELETE FROM t")
@@ -173,18 +175,34 @@ def a_start_comes_a_week_later(stack):
     s.await_jobs()
 
 
-def one_of_two_starts_a_year_later(stack):
-    """The monotonic clocks know nothing, and the wall clocks are split. The leader may be either node."""
-    s = Site(stack, 2)
-    for server in s.n.values():
-        expect(server.stop() == 0, server.text())
-    set_clock(s.n[1], YEAR)
-    s.n.start(1, 2)
-    s.db = s.n.connect(1)
-    await_time(s.db, 0)
-    s.await_status("the clock of node 1 is", 1)
-    expect(try_confirm(s.n[1].ports["grpc"]).returncode == 1, "one clock of two was confirmed")
+def a_machine_wakes_a_week_later(stack):
+    """Its monotonic clock jumps too, and so ends the grace that a slot has after a start."""
+    s = Site(stack, 1, clocks="ALL_CLOCKS")
     s.await_jobs()
+    s.set_clocks(WEEK)
+    await_that(lambda: "no second witness" in s.n.sherd("status")[1], "the status tells", PATIENCE_S, interval=0.3)
+    s.db = s.n.connect()
+    s.expect_all_kept()
+    confirm(s.n[1].ports["grpc"])
+    await_that(lambda: s.left()[3] == "lost", s.left, PATIENCE_S, interval=0.5)
+
+
+def two_clocks_differ_at_a_start(stack):
+    """The monotonic clocks know nothing, so either wall clock may be right. The leader may be either node."""
+    s = Site(stack, 3)
+    s.n.kill(*s.n)
+    for server, seconds in zip(s.n.values(), (-YEAR, WEEK, WEEK)):
+        set_clock(server, seconds)
+    for number in 1, 2:
+        s.n[number].spawn()
+    await_that(lambda: all("clocks agree" in s.n[number].text() for number in (1, 2)), "the starts wait", PATIENCE_S)
+    expect(not any("sherdd: ready" in s.n[number].text() for number in (1, 2)), "a node serves by one clock")
+    s.await_status("clocks agree", 2)
+    s.n[3].spawn()
+    s.n.await_ready(*s.n)
+    s.db = s.n.connect(1)
+    expect(abs(ahead_s(s.db) - WEEK) < 10, ahead_s(s.db))
+    s.await_status("the clock of node 1 is", 1)
     s.expect_all_kept()
 
 
@@ -218,5 +236,6 @@ def run(case):
 
 if __name__ == "__main__":
     CASES = (the_leaders_clock_is_ahead, all_clocks_jump_and_are_corrected, a_start_comes_a_week_later, a_jump_that_lasts_needs_no_operator,
-             one_of_two_starts_a_year_later, all_clocks_are_set_back, the_leaders_clocks_run_fast, one_clock_is_wrong_at_a_start)
+             two_clocks_differ_at_a_start, all_clocks_are_set_back, the_leaders_clocks_run_fast, one_clock_is_wrong_at_a_start,
+             a_machine_wakes_a_week_later)
     sys.exit(run_cases([(c.__name__, lambda c=c: run(c)) for c in CASES if c.__name__ in sys.argv or len(sys.argv) == 1]))
