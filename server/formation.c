@@ -6,6 +6,7 @@
 #include "base/order.h"
 #include "base/scoped.h"
 #include "base/version.h"
+#include "set_aside.h"
 
 #include "sherd/v1/node.pb-c.h"
 
@@ -39,6 +40,7 @@ static struct status *identity_handler(struct fiber *f, struct rpc_context *ctx,
     r->nonce = s->id->nonce;
     r->process = s->process;
     r->is_rejoining = s->is_rejoining;
+    r->lacks_state = set_aside_lacks_state(s->config->data_dir);
     r->cluster_name = s->config->cluster_name;
     r->cluster_id = s->id->cluster_id;
     r->n_formed = (size_t)s->id->formed_count;

@@ -21,6 +21,7 @@
 
 #include "base/buf.h"
 #include "base/check.h"
+#include "base/disk/failed_read.h"
 #include "base/disk/small_file.h"
 #include "base/mem.h"
 #include "base/order.h"
@@ -230,9 +231,8 @@ struct status *identity_save(const char *data_dir, const struct identity *id)
 bool identity_exists(const char *data_dir)
 {
     SCOPED_ARENA(a);
-    return access(arena_printf(a, "%s/identity", data_dir), F_OK) == 0 ||
-           access(arena_printf(a, "%s/" MIRROR_FOLDER "/identity" MIRROR_SUFFIX, data_dir), F_OK) ==
-               0;
+    return disk_may_exist(arena_printf(a, "%s/identity", data_dir)) ||
+           disk_may_exist(arena_printf(a, "%s/" MIRROR_FOLDER "/identity" MIRROR_SUFFIX, data_dir));
 }
 
 struct status *identity_load(const char *data_dir, uint64_t nonce, struct identity *out)
@@ -246,7 +246,7 @@ struct status *identity_load(const char *data_dir, uint64_t nonce, struct identi
     last_generation = max_u64(generation_of(buf_slice(&text)), 1);
     if (!exists) {
         /* The identity is durable before a store is made. */
-        if (access(arena_printf(a, "%s/raft/CURRENT", data_dir), F_OK) == 0) {
+        if (disk_may_exist(arena_printf(a, "%s/raft/CURRENT", data_dir))) {
             return damaged(data_dir, "missing");
         }
         memset(out, 0, sizeof(*out));

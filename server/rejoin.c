@@ -379,7 +379,8 @@ bool rejoin_doubts_state(const char *message)
     return strstr(message, DOUBT) != NULL;
 }
 
-/* A node listens only when it has opened its first stores, or rejoins. Returns 0 unless it is the former. */
+/* A node listens only when it has opened its first stores, or rejoins. Returns 0 unless it is the former,
+ * and the stores are not ones that it has just emptied. */
 static uint64_t process_with_stores(struct fiber *f, const struct node *n, int peer)
 {
     SCOPED_ARENA(a);
@@ -391,7 +392,8 @@ static uint64_t process_with_stores(struct fiber *f, const struct node *n, int p
         f, n->loop, id->peers[peer].host, id->peers[peer].grpc_port, "/sherd.v1.Node/Identity",
         &who.base, &sherd__v1__identity_reply__descriptor, a, (void **)&there));
     fiber_set_deadline(f, old);
-    return has_failed || there->is_rejoining || there->cluster_id != id->cluster_id
+    return has_failed || there->is_rejoining || there->lacks_state ||
+                   there->cluster_id != id->cluster_id
                ? 0
                : there->process;
 }

@@ -2,6 +2,7 @@
 #include "security.h"
 
 #include "api/pb.h"
+#include "base/disk/failed_read.h"
 #include "base/files/shortage.h"
 #include "base/log.h"
 #include "base/loop/host_clock.h"
@@ -22,7 +23,7 @@
 static bool has_file(const struct config *c, const char *name)
 {
     char *path = mem_printf("%s/%s", c->data_dir, name);
-    bool has = access(path, F_OK) == 0;
+    bool has = disk_may_exist(path);
     mem_free(path);
     return has;
 }

@@ -2,6 +2,7 @@
 #include "set_aside.h"
 
 #include "base/disk/damage.h"
+#include "base/disk/failed_read.h"
 #include "base/disk/space.h"
 #include "base/log.h"
 #include "base/loop/system_clock.h"
@@ -274,6 +275,12 @@ static bool has_own_damage(void)
         has |= all[i - 1].repaired_ms == 0;
     }
     return has;
+}
+
+bool set_aside_lacks_state(const char *data_dir)
+{
+    SCOPED_ARENA(a);
+    return has_own_damage() && disk_may_exist(arena_printf(a, "%s/" SET_ASIDE_FOLDER, data_dir));
 }
 
 static bool is_clean(const Sherd__V1__ScrubNodesReply *r)

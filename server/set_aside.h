@@ -17,6 +17,9 @@
  * keep their votes and logs, and ask for snapshots (replication/damage.h). */
 struct status *set_aside_state(const char *data_dir, const char *name) STATUS_MUST_CHECK;
 
+/* Whether replicas still wait for those snapshots. */
+bool set_aside_lacks_state(const char *data_dir);
+
 /* Moves all stores and their mirrors. The log store goes first, so no start can use what is left. */
 struct status *set_aside_stores(const char *data_dir) STATUS_MUST_CHECK;
 /* Makes empty stores after that. The log store appears last, and only with its fence. */

@@ -73,7 +73,7 @@ bool store_folder_is_fixed(const char *path)
 static bool has_entry(const char *folder, const char *name)
 {
     SCOPED_ARENA(a);
-    return access(arena_printf(a, "%s/%s", folder, name), F_OK) == 0;
+    return disk_may_exist(arena_printf(a, "%s/%s", folder, name));
 }
 
 bool store_folder_owns(const char *entry)

@@ -149,7 +149,7 @@ static bool have_parted(const char *original, const char *mirror)
     bool shares_one = false;
     for (int i = 0; i < counts[0]; i++) {
         shares_one |=
-            access(arena_printf(a, "%s/%s" MIRROR_SUFFIX, mirror, names[0][i]->d_name), F_OK) == 0;
+            disk_may_exist(arena_printf(a, "%s/%s" MIRROR_SUFFIX, mirror, names[0][i]->d_name));
     }
     for (int side = 0; side < 2; side++) {
         for (int i = 0; i < counts[side]; i++) {

@@ -71,6 +71,13 @@ void disk_note_open(const char *path, int error)
     }
 }
 
+bool disk_may_exist(const char *path)
+{
+    int error = access(path, F_OK) == 0 ? 0 : errno;
+    disk_note_open(path, error);
+    return error != ENOENT && error != ENOTDIR;
+}
+
 /* Without /proc the path stays empty, and disk_still_fails() is false. */
 void disk_note_read(int fd, uint64_t offset, size_t len, int error)
 {

@@ -20,6 +20,7 @@ extern "C" {
 #include "ldb.h"
 
 #include "base/buf.h"
+#include "base/disk/failed_read.h"
 #include "base/disk/file.h"
 #include "base/disk/space.h"
 #include "base/files/shortage.h"
@@ -229,6 +230,11 @@ struct Env : leveldb::EnvWrapper {
         }
         free(static_cast<void *>(names));
         return {};
+    }
+    /* The library's own takes a failed read for absence, and could then create the store anew. */
+    bool FileExists(const std::string &path) override
+    {
+        return disk_may_exist(path.c_str());
     }
     /* The inspection holds only while no other process can write, and the library locks first. */
     Status LockFile(const std::string &path, leveldb::FileLock **out) override

@@ -208,7 +208,7 @@ static struct status *read_current(struct store_inspection *x, int side)
 static bool has_manifest(const struct store_inspection *x, int side, uint64_t number)
 {
     const char *path = log_of(x, STORE_FILE_MANIFEST, number).paths[side];
-    return path != NULL && access(path, F_OK) == 0;
+    return path != NULL && disk_may_exist(path);
 }
 
 /* The file has no checksum, and either copy may be old. So the newer manifest counts, if it exists. */

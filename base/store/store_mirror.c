@@ -219,7 +219,7 @@ struct status *store_mirror_sweep(struct store_mirror *m, uint64_t first_log, ui
                            (kind == STORE_FILE_TABLE && look_up_table(m, number).number == 0);
         const char *path = arena_printf(a, "%s/%s", m->folder, e->d_name);
         if (is_obsolete &&
-            access(path_of(m, a, STORE_ORIGINAL, store_file_name(a, kind, number)), F_OK) != 0 &&
+            !disk_may_exist(path_of(m, a, STORE_ORIGINAL, store_file_name(a, kind, number))) &&
             unlink(path) != 0 && errno != ENOENT) {
             st = store_write_error(path, errno);
         }

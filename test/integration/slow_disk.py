@@ -33,7 +33,7 @@ class Shared(ctypes.Structure):
     """The beginning of struct disk."""
     _fields_ = (*((name, ctypes.c_uint64) for name in ("read_us", "sync_us", "iops", "bytes_per_s", "sets", "generation", "stall",
                                                        "keeps_syncs", "fails_syncs", "fails_reads", "zeroes_reads", "cuts_reads",
-                                                       "stalled_calls")),
+                                                       "fails_lookups", "stalled_calls")),
                 ("root", ctypes.c_char * 512), ("faulty", ctypes.c_char * 512), ("threads", ThreadCounts * 32))
 
 
@@ -68,7 +68,8 @@ class SlowDisk:
     def set(self, **settings):
         """read_us and sync_us are latencies. iops, mb_per_s and cache_mb are limits, and 0 is none. Setting cache_mb empties the cache.
         With keeps_syncs the real disk is synced, too. With fails_syncs, fsync and fdatasync return EIO, and with fails_reads
-        reads do. With zeroes_reads they give zeros, and with cuts_reads nothing. faulty is a glob for the paths of these reads."""
+        reads do. With zeroes_reads they give zeros, and with cuts_reads nothing. With fails_lookups, access() returns EIO.
+        faulty is a glob for the paths of these reads."""
         for name, value in settings.items():
             if name == "mb_per_s":
                 self.shared.bytes_per_s = int(value * 1e6)
@@ -76,7 +77,7 @@ class SlowDisk:
                 self.shared.sets = int(min(value, CACHE_MB_MAX) * SETS_A_MB)
                 self.evict()
             elif name in ("read_us", "sync_us", "iops", "keeps_syncs", "fails_syncs", "fails_reads", "zeroes_reads", "cuts_reads",
-                          "faulty"):
+                          "fails_lookups", "faulty"):
                 setattr(self.shared, name, value)
             else:
                 raise ValueError(f"a slow disk has no setting {name}")

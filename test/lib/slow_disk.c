@@ -85,7 +85,7 @@ struct disk {
     _Atomic uint64_t sets;              /* 0 is a cache that has every page. */
     _Atomic uint64_t generation;        /* Raising it empties the cache. */
     _Atomic uint64_t stall, keeps_syncs, fails_syncs, fails_reads, zeroes_reads, cuts_reads;
-    _Atomic uint64_t stalled_calls;
+    _Atomic uint64_t fails_lookups, stalled_calls;
     char root[PATH_BYTES];
     char faulty[PATH_BYTES]; /* A pattern for the files whose reads go wrong. */
     struct thread_counts threads[THREADS];
@@ -665,6 +665,15 @@ int ftruncate(int fd, off_t size)
         drop_pages(info.st_ino, pages_of(size), pages_of(info.st_size), true);
     }
     return REAL(ftruncate)(fd, size);
+}
+
+int access(const char *path, int mode)
+{
+    if (disk != NULL && RELAXED(disk->fails_lookups) != 0 && fnmatch(disk->faulty, path, 0) == 0) {
+        errno = EIO;
+        return -1;
+    }
+    return REAL(access)(path, mode);
 }
 
 int unlink(const char *path)

@@ -178,6 +178,23 @@ def state_stores_from_before_a_split_are_replaced(n):
     expect(query(n.connect(2), "SELECT sum(v) FROM halves") == [(100,)], "the update is lost")
 
 
+def peers_with_emptied_stores_are_no_witnesses(n):
+    n.kill(1, 2, 3)
+    for node in 1, 2, 3:
+        for number, name in enumerate(("state", "mirror/state")):
+            os.rename(f"{n[node].data}/{name}", f"{n[node].dir}/hidden-{number}")
+    for node in 1, 2:
+        with told_to_rejoin(n[node]):
+            n[node].spawn()
+    await_that(lambda: all(os.path.exists(f"{n[node].data}/state/CURRENT") for node in (1, 2)), "two stores are replaced", PATIENCE_S)
+    n[3].spawn()
+    await_text(n[3], "is kept and read again, because 2 other nodes")
+    for number, name in enumerate(("state", "mirror/state")):
+        os.rename(f"{n[3].dir}/hidden-{number}", f"{n[3].data}/{name}")
+    n.await_ready(1, 2, 3)
+    await_healed(n, 1)
+
+
 def stores_that_were_away_for_one_start_can_be_put_back(n):
     """That start has gone on from the mirrors, with manifests that lack all tables."""
     n.kill(1, 2, 3)
@@ -219,7 +236,7 @@ def main():
             an_empty_directory_rejoins_only_on_request, a_running_node_rejoins_if_a_table_of_its_log_is_lost,
             lost_state_stores_need_no_rejoin, state_stores_from_before_a_split_are_replaced,
             stores_that_were_away_for_one_start_can_be_put_back, a_copy_elsewhere_cannot_rejoin,
-            several_loops_replace_their_stores_at_once)])
+            peers_with_emptied_stores_are_no_witnesses, several_loops_replace_their_stores_at_once)])
 
 
 if __name__ == "__main__":

@@ -246,6 +246,16 @@ def wrong_bytes_pass_at_a_start(stack):
         expect(not any(os.path.exists(f"{server.data}/set-aside") for server in c.values()), "a node has given up its files")
 
 
+def a_failed_lookup_is_no_absence(stack):
+    s = stack.enter_context(Server())
+    disk = stack.enter_context(SlowDisk(s.data, faulty=b"*/CURRENT"))
+    s.environment.update(disk.environment)
+    load(s.start().connect(), 300)
+    s.stop()
+    disk.set(fails_lookups=1)
+    expect(query(s.start().connect(), "SELECT count(v) FROM t") == [(300,)], "rows are missing")
+
+
 def wrong_bytes_of_a_new_table_pass(stack):
     s = stack.enter_context(Server(values={"storage.replica_check_interval": "0s"}))
     disk = stack.enter_context(SlowDisk(s.data, faulty=b"*.ldb"))
@@ -288,5 +298,5 @@ if __name__ == "__main__":
     sys.exit(run((restarts_do_not_begin_anew, a_failing_disk_does_not_lead, files_that_cannot_be_read_fail_the_status,
                   no_node_is_removed_while_another_has_damage, a_misplaced_block_of_whole_records_is_repaired,
                   a_lost_header_is_not_encrypted_anew, failed_reads_pass_on_one_node, failed_reads_pass_on_all_nodes,
-                  wrong_bytes_pass_at_a_start, wrong_bytes_of_a_new_table_pass,
+                  wrong_bytes_pass_at_a_start, wrong_bytes_of_a_new_table_pass, a_failed_lookup_is_no_absence,
                   a_rejoin_ends_when_the_log_is_back, local_damage, local_damage_after_repairs, local_damage_of_the_only_copy)))

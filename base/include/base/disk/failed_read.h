@@ -15,6 +15,8 @@ bool disk_is_failed_read_text(const char *cause);
 /* For base/disk/file.h. Both do nothing unless the error is that of a failed read. */
 void disk_note_open(const char *path, int error);
 void disk_note_read(int fd, uint64_t offset, size_t len, int error);
+/* False only if the disk says that there is no such file. */
+bool disk_may_exist(const char *path);
 /* Counts bytes that are wrong, but must not be taken for damage, as a failed read. */
 void disk_note_doubt(void);
 
