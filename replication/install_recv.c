@@ -64,6 +64,7 @@ struct install_recv {
     uint64_t written;  /* chunks in staging */
     _Atomic uint64_t plain_bytes; /* of those, in the staging range */
     uint64_t heard_ns, alive_ns;
+    uint64_t unreadable_ns; /* when replacing the state first met a hole; or 0 */
     struct pending_chunk pending[INSTALL_WINDOW];
     struct job job;
     struct buf pairs; /* of the chunk that the job writes */
@@ -720,10 +721,25 @@ static void go_on(struct install_recv *r)
     }
 }
 
+/* After the mark there is no way back. The staged keys have just been read, so a hole in them most likely
+ * stems from a failed read, and closes again. No patch empties it while the session lasts. */
+static bool may_await_reads(struct install_recv *r)
+{
+    enum { PATIENCE_MS = 10 * 60 * 1000 };
+    uint64_t now = loop_now_ns(r->host->loop);
+    r->unreadable_ns = r->unreadable_ns != 0 ? r->unreadable_ns : now;
+    return now - r->unreadable_ns < ms_to_ns(PATIENCE_MS);
+}
+
 static void job_done(struct job *j)
 {
     struct install_recv *r = CONTAINER_OF(j, struct install_recv, job);
     r->is_busy = false;
+    if (r->step == REPLACING && r->g != NULL && store_is_hole_error(r->st) && may_await_reads(r)) {
+        status_free(r->st);
+        r->st = NULL;
+        return; /* A tick repeats it. */
+    }
     if (r->step == FLUSHING && store_is_hole_error(r->st)) { /* The next session wipes the hole. */
         status_free(r->st);
         r->st = NULL;
@@ -753,6 +769,9 @@ void install_recv_tick(struct group *g)
     if (r->step >= FLUSHING && now - r->alive_ns >= timeout) {
         r->alive_ns = now; /* a large state takes its time: the leader is to wait */
         answer_progress(r);
+        if (r->step == REPLACING && r->unreadable_ns != 0 && !r->is_busy) {
+            submit(r);
+        }
     }
     if (r->step == READY) {
         try_replace(r);

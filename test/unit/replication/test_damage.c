@@ -3,6 +3,7 @@
 
 #include "base/store/holes.h"
 #include "group_world.h"
+#include "replication/state_age.h"
 #include "simulated/mem_damage.h"
 
 static const struct version NEWEST = {.now = VERSION_TO};
@@ -135,6 +136,49 @@ static void a_snapshot_that_is_damaged_on_arrival_comes_again(void **state)
     cluster_stop(&c);
 }
 
+static bool is_replacing(void *node)
+{
+    return install_is_replacing(((struct node *)node)->group);
+}
+
+static struct node *stop_at_the_mark(struct cluster *c)
+{
+    struct node *damaged = after(start(c));
+    damage(damaged);
+    await(is_replacing, damaged);
+    return damaged;
+}
+
+static void an_installation_waits_for_failed_reads(void **state)
+{
+    (void)state;
+    struct cluster c;
+    struct node *damaged = stop_at_the_mark(&c);
+    store_mem_fail_reads(damaged->state, slice_str("r"), slice_str("s"));
+    pass(&c, 5000);
+    assert_false(has_reloaded(damaged));
+    store_mem_read_again(damaged->state);
+    await(has_reloaded, damaged);
+    expect_entries(damaged, 20);
+    cluster_stop(&c);
+}
+
+/* Its applied index may be the same as afterwards, so only the number of its flush tells. */
+static void a_copy_from_within_an_installation_is_too_old(void **state)
+{
+    (void)state;
+    struct cluster c;
+    struct node *damaged = stop_at_the_mark(&c);
+    uint64_t within = mem_disk_flush_number(damaged->disk, "state");
+    await(has_reloaded, damaged);
+    struct status *st = group_check_flush_number(damaged->log, 0, within);
+    assert_true(status_is(st, STATUS_CORRUPT));
+    status_free(st);
+    assert_ok(
+        group_check_flush_number(damaged->log, 0, mem_disk_flush_number(damaged->disk, "state")));
+    cluster_stop(&c);
+}
+
 static void create_another_group(struct fiber *f, struct node *n)
 {
     enum { OTHER_GROUP = 99 };
@@ -187,6 +231,8 @@ int main(void)
         cmocka_unit_test(one_intact_follower_heals_the_others),
         cmocka_unit_test(a_snapshot_keeps_acknowledged_entries),
         cmocka_unit_test(a_snapshot_that_is_damaged_on_arrival_comes_again),
+        cmocka_unit_test(an_installation_waits_for_failed_reads),
+        cmocka_unit_test(a_copy_from_within_an_installation_is_too_old),
         cmocka_unit_test(a_new_replica_is_not_born_into_a_hole),
         cmocka_unit_test(nobody_serves_when_all_are_damaged),
     };
