@@ -108,6 +108,7 @@
       "where code changes it; a step that reads it is compared") \
     X(portals, RESTORED, TIED(has_cursors(s, own)), TIED(s->portals != NULL), \
       "replay_cursors.c; code that moves an older cursor runs once") \
+    X(sending, SCOPED, OWN, ALONG, "") \
     X(portal_serial, UNSEEN, OWN, ALONG, "") \
     X(advisory, RESTORED, TIED(s->advisory.holds != NULL), \
       TIED(s->advisory.holds != NULL), "advisory.c; locks of the session are compared in a replay") \

@@ -6,6 +6,7 @@
 #include "base/mem.h"
 #include "base/scoped.h"
 #include "metadata/bases.h"
+#include "metadata/table_ids.h"
 #include "router_internal.h"
 #include "schema/branches.h"
 #include "stats/live_size.h"
@@ -21,6 +22,7 @@ struct table_size {
     uint32_t id, database_id;
     double on_disk, logical;
     bool has_own_shard;
+    bool is_heir; /* It has the id of a dropped temporary table, whose bytes may still be there. */
 };
 
 struct table_sizes {
@@ -88,7 +90,7 @@ static bool add_shard(void *ctx, const struct shard_info *s)
     for (size_t i = 0; i < count; i++) {
         z->sizes->v[z->here[i]].on_disk += on_disk / (double)shares;
         z->sizes->v[z->here[i]].logical += logical / (double)shares;
-        z->sizes->v[z->here[i]].has_own_shard |= shares == 1;
+        z->sizes->v[z->here[i]].has_own_shard |= shares == 1 && !z->sizes->v[z->here[i]].is_heir;
     }
     return true;
 }
@@ -117,7 +119,9 @@ static struct status *renew(struct fiber *f, const struct plan_env *env)
     z.kept = branches_kept_tables(r->meta, env->catalog, a);
     for (size_t i = 0; i < n; i++) {
         const Sherd__V1__TableDesc *t = tables.v[i];
-        z.sizes->v[i] = (struct table_size){.id = t->id, .database_id = t->database_id};
+        z.sizes->v[i] = (struct table_size){.id = t->id,
+                                            .database_id = t->database_id,
+                                            .is_heir = table_generation(t->version) != 0};
         if (!table_is_view(t)) {
             z.ranges[i] = table_ranges(a, t, &z.nranges[i]);
         }

@@ -16,14 +16,12 @@
 
 #include "exec/exec.h"
 #include "plan/effects.h"
-#include "plan/pnode.h"
 #include "session/answer.h"
 #include "session/retry/declared.h"
 
 #include "base/mem.h"
 #include "base/scoped.h"
 #include "catalog/names.h"
-#include "metadata/table_ids.h"
 #include "session_internal.h"
 
 #include "current_names.h"
@@ -332,7 +330,10 @@ static struct status *scroll_fetch(struct fiber *f, struct portal *p, const PgQu
         struct batch part = batch_part(b, row, (int)n, cols);
         plan_take_keys(p->plan, &part, &p->row);
         struct status *st = answer_check_for_home(f, p->run.s, &part);
+        const struct portal *outer = p->run.s->sending;
+        p->run.s->sending = p;
         st = st != NULL || x->ismove ? st : sink->rows(f, sink, &part);
+        p->run.s->sending = outer;
         mem_free(cols);
         TRY(st);
     }
@@ -391,36 +392,6 @@ static struct status *forward(const struct portal *p, const PgQuery__FetchStmt *
     return k == 0 && (!out->is_on_row || x->ismove) ? NULL : only_forward();
 }
 
-static uint32_t generation_in(const struct catalog *c, uint32_t id)
-{
-    const Sherd__V1__TableDesc *t = catalog_table_by_id(c, id);
-    return t != NULL ? table_generation(t->version) : 0;
-}
-
-/* A held cursor outlives its locks, and only the catalog knows which fields a row value has. */
-static struct status *check_row_types(struct session *s, const struct portal *p)
-{
-    const struct plan_column *cols;
-    const struct catalog *then = p->plan->catalog;
-    struct catalog *now = session_catalog(s);
-    struct status *st = NULL;
-    for (int i = plan_columns(p->plan, &cols); st == NULL && i-- > 0;) {
-        type_oid type = type_element(cols[i].type) != 0 ? type_element(cols[i].type) : cols[i].type;
-        uint32_t id = type_user_id(type);
-        if (type_is_row(type) && catalog_type_by_id(then, id) != NULL &&
-            (catalog_type_by_id(now, id) == NULL ||
-             generation_in(now, id) != generation_in(then, id))) {
-            st = status_hint(
-                status_sql(NOT_FOUND, "42704",
-                           "the type of column \"%s\" of cursor \"%s\" has been dropped",
-                           cols[i].name, p->name),
-                "Close the cursor. Next time, select the fields, or cast the row to text.");
-        }
-    }
-    catalog_unref(now);
-    return st;
-}
-
 static struct status *fetch(struct fiber *f, struct session *s, const PgQuery__FetchStmt *x,
                             struct sink *sink)
 {
@@ -431,7 +402,6 @@ static struct status *fetch(struct fiber *f, struct session *s, const PgQuery__F
     if (p->plan == NULL || p->is_running) {
         return status_sql(INVALID, "55000", "portal \"%s\" cannot be run", p->name);
     }
-    TRY(p->is_hold && !x->ismove ? check_row_types(s, p) : NULL);
     again_use_cursor(s, p);
     struct stride go = {0};
     struct status *st = p->is_scroll ? NULL : forward(p, x, &go);

@@ -692,7 +692,10 @@ struct status *portal_run(struct fiber *f, struct portal *p, int64_t max_rows, s
     p->left = max_rows >= 0 ? max_rows : INT64_MAX;
     replay_cursor_moves(s, p);
     uint64_t began_ns = p->is_sampled ? loop_clock_ns(s->router->loop) : 0;
+    const struct portal *outer = s->sending;
+    s->sending = p;
     struct status *st = run_here_or_forward(f, p);
+    s->sending = outer;
     watch_portal_ran(p);
     if (st == NULL && !had_locked_ahead) {
         outdated_rows_after_first_fetch(p);

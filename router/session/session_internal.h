@@ -466,6 +466,7 @@ struct session {
     int undo_count, undo_cap;
     struct prepared *prepared;
     struct portal *portals;
+    const struct portal *sending; /* the one whose rows are being written; or NULL */
     uint64_t portal_serial;
     struct session_sequence *sequences;
     uint64_t last_sequence; /* lastval() */

@@ -9,6 +9,8 @@
 #include "analyze/analyze.h"
 #include "analyze/expr/domain.h"
 #include "catalog/catalog_names.h"
+#include "metadata/table_ids.h"
+#include "plan/pnode.h"
 #include "print/print.h"
 
 /* A newer catalog than c has come; *c is it then. */
@@ -24,9 +26,34 @@ static bool is_renewed(struct session *s, struct catalog **c)
     return catalog_revision(*c) != was;
 }
 
+static uint32_t generation_in(const struct catalog *c, uint32_t id)
+{
+    const Sherd__V1__TableDesc *t = catalog_table_by_id(c, id);
+    return t != NULL ? table_generation(t->version) : 0;
+}
+
+/* The rows of a held cursor outlive its locks, so a type in them may have been dropped, and a temporary
+ * table may have its id by now. Only the cursor's own catalog describes such a type. */
+static struct catalog *catalog_for_output(struct session *s, type_oid type)
+{
+    struct catalog *now = session_catalog(s);
+    if (s->sending == NULL || !s->sending->is_hold) {
+        return now;
+    }
+    struct catalog *then = s->sending->plan->catalog;
+    uint32_t id = type_user_id(type);
+    if (catalog_type_by_id(then, id) == NULL ||
+        (catalog_type_by_id(now, id) != NULL &&
+         generation_in(now, id) == generation_in(then, id))) {
+        return now;
+    }
+    catalog_unref(now);
+    return catalog_ref(then);
+}
+
 bool user_type_put(struct session *s, type_oid type, int64_t id, struct buf *out)
 {
-    struct catalog *c = session_catalog(s);
+    struct catalog *c = type_is_user(type) ? catalog_for_output(s, type) : session_catalog(s);
     bool is_put;
     if (type == TYPE_REGTYPE) {
         struct plan_env env;
@@ -62,7 +89,7 @@ struct status *user_type_find(struct session *s, type_oid type, struct slice nam
 
 int user_type_fields(void *ctx, type_oid type, struct arena *a, const struct type_field **out)
 {
-    struct catalog *c = session_catalog(ctx);
+    struct catalog *c = catalog_for_output(ctx, type);
     int n = catalog_names.fields(c, type, a, out);
     catalog_unref(c);
     return n;

@@ -94,21 +94,24 @@ def a_table_inherits_nothing(s):
     new.close()
 
 
-def a_held_cursor_loses_its_row_type(s):
+def a_held_cursor_keeps_its_row_type(s):
     with contextlib.closing(s.connect()) as db:
-        query(db, "CREATE TEMP TABLE t (a int, b int); INSERT INTO t VALUES (1, 2), (3, 4)")
+        query(db, "CREATE TYPE mood AS ENUM ('calm'); CREATE TEMP TABLE t (a int, b int); INSERT INTO t VALUES (1, 2), (3, 4), (5, 6)")
         oid = query(db, "SELECT 't'::regclass::oid")[0][0]
-        for name, column in {"whole": "t", "many": "ARRAY[t]", "field": "a"}.items():
-            query(db, f"DECLARE {name} CURSOR WITH HOLD FOR SELECT {column} FROM t ORDER BY a")
+        for name in "plain NO SCROLL", "back SCROLL":
+            query(db, f"DECLARE {name} CURSOR WITH HOLD FOR SELECT t, ARRAY[t]::t[], ROW(t), 'calm'::mood FROM t ORDER BY a")
+
+        def expect_next(row):
+            for name in "plain", "back":
+                have = query(db, f"FETCH {name}")
+                expect(have == [(row, f'{{"{row}"}}', f'("{row}")', "calm")], have)
         query(db, "TRUNCATE t; ALTER TABLE t ADD c int")
-        expect(query(db, "FETCH whole") == [("(1,2,)",)], "a change of the table ends the cursor")
-        query(db, "DROP TABLE t")
-        fails(db, "FETCH whole", "42704")
-        fails(db, "FETCH many", "42704")
+        expect_next("(1,2,)")
+        query(db, "DROP TABLE t; DROP TYPE mood")
+        expect_next("(3,4)")
         create_with_id(db, oid, "t", "(z text)")
         query(db, "COMMIT")
-        fails(db, "FETCH whole", "42704")
-        expect(query(db, "FETCH ALL field") == [(1,), (3,)], "a cursor needs its table")
+        expect_next("(5,6)")
 
 
 def a_sequence_inherits_nothing(s):
@@ -138,7 +141,7 @@ def main():
     with Server() as s:
         s.start()
         fill_lists(s)
-        cases = (no_way_to_end_uses_ids, a_table_inherits_nothing, a_sequence_inherits_nothing, a_held_cursor_loses_its_row_type,
+        cases = (no_way_to_end_uses_ids, a_table_inherits_nothing, a_sequence_inherits_nothing, a_held_cursor_keeps_its_row_type,
                  a_session_keeps_a_schema_that_was_rolled_back)
         return run_cases([(case.__name__.replace("_", " "), lambda case=case: case(s)) for case in cases])
 
