@@ -1,6 +1,7 @@
 /* See salvage.h. */
 #include "salvage.h"
 
+#include "api/clock_log.h"
 #include "api/timestamps.h"
 #include "base/disk/damage.h"
 #include "base/disk/encryption.h"
@@ -296,7 +297,7 @@ static struct status *report_gaps(struct salvage *x, unsigned home, const struct
 static void report_commits(struct salvage *x, const struct salvaged_shard *s)
 {
     char moment[sizeof("2000-01-01 00:00:00+00")] = "an unknown time";
-    time_t seconds = (time_t)(tso_wall_ms(s->newest_commit) / 1000);
+    time_t seconds = (time_t)(clock_log_time(x->catalog.clock_log, s->newest_commit) / 1000);
     struct tm utc = {0};
     if (s->newest_commit != 0 && gmtime_r(&seconds, &utc) != NULL) {
         (void)strftime(moment, sizeof(moment), "%Y-%m-%d %H:%M:%S+00", &utc);

@@ -5,6 +5,7 @@
 #include "base/scoped.h"
 #include "forced.h"
 #include "keys.h"
+#include "metadata/cluster_time.h"
 #include "metadata/holds.h"
 #include "sherd/v1/subscription.pb-c.h"
 
@@ -21,6 +22,8 @@ static struct status *read_catalog(struct meta_fsm *fsm, struct arena *a,
     if (out->shard_count == 0) {
         return status_new(NOT_FOUND, "this node has no replica of the metadata group");
     }
+    const struct omap_entry *clock = omap_get(&fsm->map, slice_str(META_KEY_CLOCK));
+    out->clock_log = clock != NULL ? arena_copy(a, omap_entry_value(clock)) : (struct slice){};
     struct rescue_tables tables = rescue_tables_read(&fsm->map, a);
     out->branches = tables.branches;
     out->branch_count = tables.branch_count;

@@ -240,7 +240,7 @@ static struct status *judge(struct admission *x)
     meta_catch_up(x->router->meta);
     struct catalog *c = catalog_current(x->router->catalog);
     struct name_list known_losses = x->plan.revokes; /* An earlier rule may have found them. */
-    x->plan = role_plan_make(c, rule, x->user, &x->identity, x->arena);
+    x->plan = role_plan_make(x->router, c, rule, x->user, &x->identity, x->arena);
     if (!binding_admits(&x->plan.stored, x->plan.binding.subject)) {
         catalog_unref(c);
         x->plan = (struct role_plan){0}; /* A stranger's groups revoke nothing. */

@@ -1,12 +1,14 @@
 /* See role_sync.h. */
 #include "role_sync.h"
 
+#include "api/timestamps.h"
 #include "base/scoped.h"
 #include "catalog/acl.h"
 #include "catalog/names.h"
 #include "catalog/objects.h"
 #include "catalog/site.h"
 #include "ddl/access/login_source.h"
+#include "metadata/cluster_time.h"
 #include "router_internal.h"
 #include "session/internal.h"
 
@@ -145,10 +147,21 @@ enum freshness {
     SUPERSEDED, /* A newer token of the same account has set the memberships. */
 };
 
+/* A revocation that bears a time which the cluster has since taken back preceded the last step. */
+static int64_t revoked_at(struct router *r, const Sherd__V1__RoleDesc *role)
+{
+    struct clock_step last = clock_log_last(meta_clock_log(r->meta));
+    int64_t ms = role->groups_revoked_at * 1000;
+    bool is_taken_back =
+        ms > loop_wall_ms(r->loop) && last.lead_ms > 0 && ms <= tso_wall_ms(last.to);
+    return is_taken_back ? (meta_time_ms(r->meta, last.to) / 1000) + 1 : role->groups_revoked_at;
+}
+
 /* Compares the identity with what the role remembers, and plans the new binding. */
 static enum freshness plan_binding(struct role_plan *p, const Sherd__V1__RoleDesc *role,
                                    const struct config_outside *rule,
-                                   const struct outside_identity *who, struct arena *a)
+                                   const struct outside_identity *who, struct router *r,
+                                   struct arena *a)
 {
     p->binding = p->stored = role_binding(role, rule->provider, a);
     if (who->subject != NULL) {
@@ -171,8 +184,7 @@ static enum freshness plan_binding(struct role_plan *p, const Sherd__V1__RoleDes
     }
     /* Without "iat", a token that has not been seen grants all but the revoked memberships. */
     bool is_unseen = who->issued_at == 0 && order > 0;
-    return role != NULL && !is_unseen && who->issued_at < role->groups_revoked_at ? UNCERTAIN
-                                                                                  : CURRENT;
+    return role != NULL && !is_unseen && who->issued_at < revoked_at(r, role) ? UNCERTAIN : CURRENT;
 }
 
 /* A token without "iat" cannot show that it is newer than a revocation. */
@@ -188,14 +200,14 @@ static bool may_undo_revocation(const Sherd__V1__RoleDesc *role, const struct co
     return false;
 }
 
-struct role_plan role_plan_make(const struct catalog *c, const struct config_outside *rule,
-                                const char *user, const struct outside_identity *who,
-                                struct arena *a)
+struct role_plan role_plan_make(struct router *r, const struct catalog *c,
+                                const struct config_outside *rule, const char *user,
+                                const struct outside_identity *who, struct arena *a)
 {
     const Sherd__V1__RoleDesc *role = catalog_role(c, slice_str(user));
     struct role_plan p = {.user = user, .source = rule->source, .creates = role == NULL};
     p.may_be_powerful = is_in_superuser_group(rule, who, &p, a);
-    enum freshness freshness = plan_binding(&p, role, rule, who, a);
+    enum freshness freshness = plan_binding(&p, role, rule, who, r, a);
     bool is_older = binding_compare(&p.stored, who->issued_at, who->expires_at) < 0;
     if (who->warning != NULL) {
         name_list_add(a, &p.warnings, who->warning);

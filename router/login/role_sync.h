@@ -12,6 +12,7 @@
 #include "outside.h"
 
 struct catalog;
+struct router;
 
 struct role_plan { /* in an arena; it borrows nothing from the catalog */
     const char *user;
@@ -32,9 +33,9 @@ struct role_plan { /* in an arena; it borrows nothing from the catalog */
 
 /* Memberships that follow groups are to be exactly those that the rule gives to the identity.
  * A token that is older than what the role remembers grants nothing. */
-struct role_plan role_plan_make(const struct catalog *c, const struct config_outside *rule,
-                                const char *user, const struct outside_identity *who,
-                                struct arena *a);
+struct role_plan role_plan_make(struct router *r, const struct catalog *c,
+                                const struct config_outside *rule, const char *user,
+                                const struct outside_identity *who, struct arena *a);
 /* For a login that is refused: keeps only the revocations of roles that the rule names, or that are
  * among the known losses. The role is not bound to this identity. */
 void role_plan_keep_losses(struct role_plan *p, const struct config_outside *rule,

@@ -12,6 +12,7 @@ struct salvaged_catalog {
     Sherd__V1__TableDesc **tables;
     char **table_names; /* database.schema.table */
     Sherd__V1__ShardDesc **shards;
+    struct slice clock_log; /* api/clock_log.h */
 };
 
 /* NOT_FOUND if the store has no metadata, and a hole's error if a part of it is lost. */

@@ -23,6 +23,7 @@ from operations.test_tokens import ec_key
 from server import Server, await_that, expect, expect_text, run_cases
 from slapd import GROUPS, PEOPLE, Directory, password_of
 from slow_disk import library
+from wall_clocks import await_time, give_clock, set_clock
 
 KEY, NOW, ISSUER = ec_key("one"), int(time.time()), "the issuer"
 BOUND, BARRED = "is bound to another account", "not permitted to log in"
@@ -88,6 +89,22 @@ def older_tokens(s, db):
     query(db, "SECURITY LABEL FOR sherd ON ROLE racer IS NULL")
     enter(s, "racer", groups=["admins"], iat=NOW - 1)
     same(roles_of(db, "racer"), [])
+
+
+def a_revocation_by_a_wrong_clock(s, _):
+    with Site(s.directory) as own:
+        give_clock(own)
+        db = own.start().connect()
+        query(db, "CREATE ROLE staff")
+        own.access(jwt(own, groups=["staff"]))
+        enter(own, "tom", groups=["staff"])
+        for seconds in 10**7, 0:
+            set_clock(own, seconds)
+            await_time(db, seconds)
+            query(db, "REVOKE staff FROM tom")
+        for issued, roles in (NOW - 1, []), (time.time() + 5, ["staff"]):
+            enter(own, "tom", groups=["staff"], iat=issued)
+            same(roles_of(db, "tom"), roles)
 
 
 def one_account_for_a_name(s, db):
@@ -354,7 +371,8 @@ def revoking_the_admin_option(s, db):
 
 CASES = (older_tokens, one_account_for_a_name, one_entry_with_two_names, own_passwords, reject_rules, claims_and_types, groups_of_one_name,
          more_groups_than_a_search_returns, a_slow_search, authorities_of_red_hat, sign_in_by_id_token, the_status_watches_the_directory,
-         createrole_as_in_16, revoking_the_admin_option, dumps_backups_and_standbys, authorities_under_debians_name)
+         createrole_as_in_16, revoking_the_admin_option, dumps_backups_and_standbys, authorities_under_debians_name,
+         a_revocation_by_a_wrong_clock)
 
 
 def main():
