@@ -9,6 +9,7 @@
  */
 #include "sim_rpc.h"
 
+#include "../../api/rpc_wire.h"
 #include "base/check.h"
 #include "base/mem.h"
 
@@ -132,8 +133,10 @@ static bool link_send(struct rpc_link *base, uint64_t to_node, struct slice enve
     if (to_node == 0 || to_node >= SIM_NET_NODES) {
         return false;
     }
-    /* A connection that stands takes everything, and breaks as a whole or not at all. */
-    if (!l->peers[to_node].is_established && !sim_net_is_connected(l->net, l->node_id, to_node)) {
+    /* A connection that stands takes everything, and breaks as a whole or not at all. An answer
+     * travels on its caller's connection, so it is never refused in silence. */
+    if (!l->peers[to_node].is_established && !rpc_wire_is_answers(envelope) &&
+        !sim_net_is_connected(l->net, l->node_id, to_node)) {
         return false;
     }
     enqueue(&l->peers[to_node], envelope);
