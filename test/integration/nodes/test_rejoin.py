@@ -189,8 +189,12 @@ def peers_with_emptied_stores_are_no_witnesses(n):
     await_that(lambda: all(os.path.exists(f"{n[node].data}/state/CURRENT") for node in (1, 2)), "two stores are replaced", PATIENCE_S)
     n[3].spawn()
     await_text(n[3], "is kept and read again, because 2 other nodes")
+    n.kill(3)
+    expect(not os.path.exists(f"{n[3].data}/set-aside"), "the last holder has given its store up")
     for number, name in enumerate(("state", "mirror/state")):
+        shutil.rmtree(f"{n[3].data}/{name}", ignore_errors=True)  # The start has made the folder and its label.
         os.rename(f"{n[3].dir}/hidden-{number}", f"{n[3].data}/{name}")
+    n[3].spawn()
     n.await_ready(1, 2, 3)
     await_healed(n, 1)
 
