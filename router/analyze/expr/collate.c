@@ -148,13 +148,6 @@ struct expr *collate_as(struct analyzer *z, struct expr *e, uint32_t collation)
     return e;
 }
 
-uint32_t collation_written(const struct expr *e)
-{
-    bool is_clause = e->kind == EXPR_CONST || e->kind == EXPR_PARAM ||
-                     (e->kind == EXPR_CALL && e->func->id == FUNC_ID_RELABEL);
-    return is_clause && (e->collation & EXPR_COLLATE_EXPLICIT) != 0 ? e->collation : 0;
-}
-
 uint32_t collation_over_table(struct arena *a, const Sherd__V1__TableDesc *t, const struct expr *e)
 {
     struct query q = {.arena = a};
@@ -168,6 +161,22 @@ uint32_t collation_of_domain(const struct catalog *c, type_oid domain)
 {
     const Sherd__V1__TypeDesc *t = domain != 0 ? catalog_type_by_id(c, type_user_id(domain)) : NULL;
     return t != NULL ? t->collation : 0;
+}
+
+struct status *collation_may_enter(struct analyzer *z, uint32_t collation, type_oid domain)
+{
+    uint32_t own = collation_of_domain(z->env->catalog, domain);
+    if (own == 0 || strength(collation) < strength(EXPR_COLLATE_EXPLICIT | own) ||
+        oid_of(collation) == own || z->env->is_legacy_comparison) {
+        return NULL;
+    }
+    return status_hint(
+        status_sql(
+            UNSUPPORTED, "0A000",
+            "a value with the collation \"%s\" cannot become one of domain %s, which has its own",
+            collation_get(z->env, z->a, oid_of(collation)).name, type_text(z, domain, -1)),
+        "Cast first and write COLLATE afterwards. For an aggregate, declare its functions with the "
+        "base type.");
 }
 
 uint32_t collation_of_field(const struct catalog *c, const Sherd__V1__TypeDesc *t, size_t ordinal)
@@ -213,7 +222,9 @@ struct status *collate_clause(struct analyzer *z, struct scope *sc, const PgQuer
     if (type_is_user(oid)) {
         query_types(z->q, collation_get(z->env, z->a, oid).made);
     }
+    type_oid domain = query_domain(z->q, *out);
     *out = collate_as(z, *out, oid | EXPR_COLLATE_EXPLICIT);
+    (*out)->domain = domain != 0 ? domain : (*out)->domain;
     return NULL;
 }
 
@@ -386,7 +397,9 @@ static uint32_t case_function(const struct func_def *f)
 
 static bool is_ilike(const struct func_def *f)
 {
-    return f->op != NULL && (strcmp(f->op, "~~*") == 0 || strcmp(f->op, "!~~*") == 0);
+    return f->op != NULL &&
+           (strcmp(f->op, "~~*") == 0 || strcmp(f->op, "!~~*") == 0 ||
+            strcmp(f->name, "citext_like") == 0 || strcmp(f->name, "citext_nlike") == 0);
 }
 
 static bool has_own_lower_case(const char *locale)

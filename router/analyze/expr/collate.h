@@ -7,8 +7,10 @@
 
 /* Its oid, with EXPR_COLLATE_EXPLICIT where a COLLATE gave it; 0: its type has none. */
 uint32_t collation_of(const struct query *q, const struct expr *e);
-/* That of a COLLATE clause around the whole expression, or 0. */
-uint32_t collation_written(const struct expr *e);
+/* Refuses an explicit collation that differs from the domain's own. In PostgreSQL the one or the other wins,
+ * depending on where the COLLATE stands, and folding does not preserve that. */
+struct status *collation_may_enter(struct analyzer *z, uint32_t collation,
+                                   type_oid domain) STATUS_MUST_CHECK;
 /* collation_merge() without its error. */
 uint32_t collation_stronger(uint32_t x, uint32_t y);
 /* What two values of these collations have together. 42P21 of two explicit ones. */

@@ -264,9 +264,12 @@ static struct in_list split_list(struct analyzer *z, const struct scope *sc, int
 static bool list_compares_as(struct analyzer *z, const char *op, const struct in_list *l,
                              type_oid common)
 {
-    bool does = l->element == 0 ||
-                (is_lossless(type_compared_as(l->element), type_compared_as(common)) &&
-                 compares_as(z, op, l->subject, expr_null(z->a, l->element, -1), common));
+    bool does =
+        l->element == 0 ||
+        (is_lossless(type_compared_as(l->element), type_compared_as(common)) &&
+         compares_as(z, op, l->subject,
+                     l->element == l->subject->type ? l->subject : expr_null(z->a, l->element, -1),
+                     common));
     for (int i = 0; does && i < l->nothers; i++) {
         bool is_repeated = i > 0 && l->others[i]->type == l->others[i - 1]->type &&
                            query_domain(z->q, l->others[i]) == query_domain(z->q, l->others[i - 1]);

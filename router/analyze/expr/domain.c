@@ -171,6 +171,7 @@ struct status *cast_declared(struct analyzer *z, type_oid domain, struct expr **
     uint32_t own =
         domain != 0 ? catalog_type_by_id(z->env->catalog, type_user_id(domain))->collation : 0;
     uint32_t collation = own != 0 ? own : collation_of(z->q, *io);
+    TRY(collation_may_enter(z, collation_of(z->q, *io), domain));
     TRY(domain != 0 ? domain_coerce(z, *io, domain, io) : NULL);
     *io = collate_as(z, *io, collation);
     (*io)->domain = domain != 0 ? domain : (*io)->type;

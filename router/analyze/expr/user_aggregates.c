@@ -62,6 +62,11 @@ static struct status *call_over_columns(const struct analyzer *around, uint32_t 
         }
         args[i] = query_column(z.q, var);
     }
+    /* In PostgreSQL the input's collation overrules that of a parameter's domain. */
+    const Sherd__V1__RoutineDesc *code = catalog_routine_by_id(env.catalog, function);
+    for (size_t i = 0; code != NULL && collation != 0 && i < code->n_params; i++) {
+        TRY(collation_may_enter(&z, collation | EXPR_COLLATE_EXPLICIT, code->params[i]->domain));
+    }
     struct expr *e = args[0];
     if (function != 0) {
         TRY(function_apply(&z, function, nargs, args, -1, &e));

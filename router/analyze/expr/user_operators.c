@@ -304,6 +304,10 @@ struct status *user_operator_any(struct analyzer *z, const char *name, struct ex
     const Sherd__V1__RoutineDesc *d = NULL;
     *out = NULL;
     TRY(resolve(z, name, args, 2, location, &d));
+    if (d == NULL && element == left->type && query_domain(z->q, left) != 0) {
+        /* An array does not tell whether its elements are of that domain too. */
+        TRY(resolve(z, name, (struct expr *[]){left, left}, 2, location, &d));
+    }
     if (d == NULL) {
         return NULL;
     }
@@ -326,8 +330,10 @@ struct status *user_operator_any(struct analyzer *z, const char *name, struct ex
     }
     if (takes_domain || type_is_polymorphic(taken[0]) || type_is_polymorphic(taken[1]) ||
         type_array(taken[1]) == 0) {
-        return status_hint(unsupported(z, location, "this operator with ANY or ALL of an array"),
-                           "Write a sub-select, as in ANY (SELECT unnest(array)).");
+        return status_hint(
+            unsupported(z, location, "this operator with ANY or ALL of an array"),
+            "Write ANY (SELECT unnest(array)::element_type), or join single comparisons with OR. "
+            "In a constraint or an index, put that into a function.");
     }
     TRY(coerce(z, left, taken[0], -1, CAST_IMPLICIT, &args[0]));
     TRY(coerce(z, array, type_array(taken[1]), -1, CAST_IMPLICIT, &args[1]));

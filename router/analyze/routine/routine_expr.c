@@ -51,11 +51,9 @@ static struct status *cast_argument(struct analyzer *z, const struct type_field 
     param_takes_domain(z, *io, param->domain);
     TRY(coerce(z, *io, param->type, is_checked ? -1 : param->typmod, CAST_IMPLICIT, io));
     if (!is_checked) {
-        uint32_t written = collation_written(*io);
+        TRY(collation_may_enter(z, collation_of(z->q, *io), param->domain));
         TRY(domain_coerce(z, *io, param->domain, io));
-        *io = written != 0
-                  ? collate_as(z, *io, written)
-                  : collate_declared(z, *io, collation_of_domain(z->env->catalog, param->domain));
+        *io = collate_declared(z, *io, collation_of_domain(z->env->catalog, param->domain));
     }
     return NULL;
 }

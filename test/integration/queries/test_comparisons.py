@@ -101,6 +101,24 @@ def check_operator_of_domains(w):
            "CREATE OPERATOR <## (LEFTARG = positive, RIGHTARG = positive, FUNCTION = below)")
     refused, checked = answers(w, ["SELECT 1 <## ANY (ARRAY[-2])", "SELECT 1 <## ANY (SELECT unnest(ARRAY[-2]))"])
     assert refused[:5] == "0A000" and checked[:5] == "23514", (refused, checked)
+    w.rows("CREATE DOMAIN word AS text; CREATE FUNCTION alike(word, word) RETURNS bool RETURN lower($1) = lower($2);"
+           "CREATE OPERATOR = (LEFTARG = word, RIGHTARG = word, FUNCTION = alike)")
+    for answer in answers(w, ["SELECT 'a'::word = ANY (ARRAY['A'::word])", "SELECT 'a'::word IN ('A'::word, 'b'::word)"]):
+        assert answer[:5] == "0A000", answer
+    assert w.rows("SELECT 'a'::word = ANY (SELECT unnest(ARRAY['A'])::word)")[0][0] == "t"
+
+
+def check_collations_of_domains(w):
+    """Whether the written collation or the domain's wins would depend on the form of the expression."""
+    w.rows("""CREATE DOMAIN code AS varchar(5) COLLATE "C";
+              CREATE FUNCTION early(code) RETURNS bool LANGUAGE plpgsql AS $$ BEGIN RETURN $1 < 'a'; END $$;
+              CREATE FUNCTION later(code, text) RETURNS code RETURN greatest($1, $2);
+              CREATE AGGREGATE latest(text) (SFUNC = later, STYPE = code)""")
+    written = 'w COLLATE "en-x-icu"'
+    forms = (f"early({written})", f"early(upper({written}))", f"early(({written})::code)", f"latest({written})", "latest(w)")
+    for answer in answers(w, [f"SELECT {form} FROM unnest(ARRAY['B']) w" for form in forms]):
+        assert answer[:5] == "0A000" and "has its own" in answer, answer
+    assert list(w.rows("""SELECT early('B'), early('B'::code COLLATE "en-x-icu")""")[0]) == ["t", "f"]
 
 
 def main():
@@ -113,6 +131,7 @@ def main():
             assert ours.rows(sql)[0][0] == "t", sql
         check_dissimilar_records(Wire(c.port))
         check_operator_of_domains(Wire(c.port))
+        check_collations_of_domains(Wire(c.port))
         for first, second in pairs:
             equality, = answers(theirs, [f"SELECT NULL::{first} = NULL::{second}"])
             statements = statements_of(first, second, isinstance(equality, list))

@@ -142,8 +142,10 @@ select last_word(c || d) from spelled
 create domain byte_text as text collate "C"
 create function is_early(a byte_text) returns boolean language plpgsql immutable as 'begin return a < ''a''; end'
 create aggregate last_bytes(byte_text) (sfunc = greater_text, stype = text, initcond = '')
-select w, is_early(w), is_early(w collate "en-x-icu"), is_early(w::byte_text collate "en-x-icu"), is_early((w collate "en-x-icu") || ''), is_early('B' collate "en-x-icu") from unnest(array['B']) w
-select last_bytes(w), last_bytes(w collate "en-x-icu") from unnest(array['a', 'B']) w
+select w, is_early(w), is_early(w collate "C"), is_early(w::byte_text collate "en-x-icu") from unnest(array['B']) w
+select last_bytes(w), last_bytes(w::byte_text collate "en-x-icu") from unnest(array['a', 'B']) w
 create function bytes_before(a byte_text, b byte_text) returns boolean language plpgsql immutable as 'begin return a < b; end'
 create operator <<# (leftarg = byte_text, rightarg = byte_text, function = bytes_before)
 select id, d <<# any (select unnest(array['a'])) from spelled
+create extension if not exists citext
+select w::citext collate "C" like 'é', w::citext collate "C" not like any (array['é']), w::citext like 'é' from unnest(array['É']) w
