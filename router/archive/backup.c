@@ -7,6 +7,7 @@
 #include "jobs.h"
 
 #include "branch_check.h"
+#include "ownership.h"
 
 #include "api/archive_messages.h"
 #include "api/timestamps.h"
@@ -391,6 +392,7 @@ void backup_expire(struct fiber *f, const struct job_run *run)
     struct place *p = NULL;
     struct recovery_window left;
     struct status *outcome = place_open_own(f, r, a, run->job->url, &p), *st = NULL;
+    outcome = outcome != NULL ? outcome : place_need_archive(f, p, run->job->url, run->archive_id);
     outcome = outcome != NULL ? outcome : backups_expire(f, p, run->kept_from, &left);
     for (bool tries = !r->is_closing; tries; tries = status_is(st, STATUS_CONFLICT)) {
         status_free(st);
@@ -462,6 +464,15 @@ static struct status *renew_identity(struct fiber *f, const struct backup *b)
                             "the file keeps the key that it was written with");
 }
 
+static struct status *check_place(struct fiber *f, const struct backup *b)
+{
+    SCOPED_CHANGE(d, f, b->run->router);
+    Sherd__V1__ArchiveDesc *x;
+    TRY(archive_read(&d, b->run->job->archive, &x));
+    TRY(place_need_archive(f, b->place, x->url, x->id));
+    return place_need_history(f, d.router, b->place, x);
+}
+
 struct status *backup_run(struct fiber *f, struct job_run *run)
 {
     SCOPED_ARENA(a);
@@ -470,6 +481,7 @@ struct status *backup_run(struct fiber *f, struct job_run *run)
     b.progress = arena_printf(a, "d/%016" PRIx64 "/progress", run->job->id);
     TRY(archive_take_place(f, run));
     TRY(place_open_own(f, run->router, a, run->job->url, &b.place));
+    TRY(run->job->archive[0] != '\0' ? check_place(f, &b) : NULL);
     TRY(find_manifest(f, &b));
     TRY(b.m->chain == b.m->job && place_key(b.place) != 0 ? renew_identity(f, &b) : NULL);
     TRY(write_files(f, &b));

@@ -132,6 +132,9 @@ struct status *place_may_refuse(struct status *st, const char *consequence) STAT
 /* Makes the place one for these backups, and has every router look at it. */
 struct status *place_claim(struct fiber *f, struct router *r, const char *url, char *scope,
                            uint64_t archive_id) STATUS_MUST_CHECK;
+/* Who has claimed it; *out is NULL if nobody has. */
+struct status *place_identity(struct fiber *f, struct place *p, struct arena *a,
+                              Sherd__V1__ArchiveIdentity **out) STATUS_MUST_CHECK;
 /* Whether this cluster has written the backups there. */
 struct status *place_is_own(struct fiber *f, struct router *r, struct place *p,
                             bool *out) STATUS_MUST_CHECK;

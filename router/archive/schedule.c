@@ -115,12 +115,12 @@ void archive_expect(struct ddl *d, const char *why)
 }
 
 /* A restore takes the backup with the latest timestamp, which must be this site's from now on. */
-static struct status *pass_other_site(struct ddl *d, const char *url)
+static struct status *pass_other_site(struct ddl *d, Sherd__V1__ArchiveDesc *x)
 {
     struct place *p;
     struct backups l;
     uint64_t now;
-    TRY(place_open_own(d->f, d->router, d->a, url, &p));
+    TRY(place_open_own(d->f, d->router, d->a, x->url, &p));
     struct status *st = backups_list(d->f, p, d->a, &l);
     if (status_is(st, STATUS_NOT_FOUND)) { /* Each site has its own directory of that name. */
         status_free(st);
@@ -128,6 +128,7 @@ static struct status *pass_other_site(struct ddl *d, const char *url)
     }
     TRY(st);
     TRY(meta_timestamp(d->f, d->router->meta, &now));
+    x->end = x->end > l.v[l.n - 1].to ? x->end : l.v[l.n - 1].to;
     return now > l.v[l.n - 1].to
                ? NULL
                : status_new(UNAVAILABLE,
@@ -166,7 +167,7 @@ struct status *archive_take_place(struct fiber *f, struct job_run *run)
     TRY(site_need_writable(run->router, "BACKUP"));
     TRY(reach_place(&d, x));
     TRY(place_claim(f, run->router, x->url, x->scope->text, x->id));
-    TRY(pass_other_site(&d, x->url));
+    TRY(pass_other_site(&d, x));
     x->is_inherited = false;
     ddl_put(&d, archive_key(&d, x->name), x);
     return ddl_commit(&d);

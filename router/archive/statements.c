@@ -1,6 +1,7 @@
 /* What the statements do. None of them is part of a transaction; all are for superusers, since a
  * backup holds every row and a restore can make any object. */
 #include "health.h"
+#include "ownership.h"
 #include "plan.h"
 #include "restore.h"
 #include "trial.h"
@@ -204,6 +205,7 @@ static struct status *drop_archive(struct ddl *d, struct statement *s)
         return job_await_end(d, job);
     }
     TRY(s->c.with_files ? place_open_own(d->f, d->router, d->a, x->url, &p) : NULL);
+    TRY(p != NULL ? place_need_archive(d->f, p, x->url, x->id) : NULL);
     ddl_delete(d, archive_key(d, x->name));
     hold_release(d, x->id);
     archive_expect(d, arena_printf(d->a, "archive \"%s\" was dropped", x->name));

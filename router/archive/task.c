@@ -1,5 +1,6 @@
 /* A backup's work on any router: looking at the place, and writing one file of rows into it. */
 #include "jobs.h"
+#include "ownership.h"
 
 #include "base/catalog_memory.h"
 #include "base/log.h"
@@ -29,9 +30,8 @@ static struct status *cluster_number(struct fiber *f, struct router *r, uint64_t
     }
 }
 
-/* *out NULL: the place has none. */
-static struct status *identity_get(struct fiber *f, struct place *p, struct arena *a,
-                                   Sherd__V1__ArchiveIdentity **out)
+struct status *place_identity(struct fiber *f, struct place *p, struct arena *a,
+                              Sherd__V1__ArchiveIdentity **out)
 {
     struct status *st = place_get(f, p, ARCHIVE_IDENTITY, &sherd__v1__archive_identity__descriptor,
                                   a, (void **)out);
@@ -49,7 +49,7 @@ struct status *place_is_own(struct fiber *f, struct router *r, struct place *p, 
     Sherd__V1__ArchiveIdentity *found;
     uint64_t cluster = 0;
     TRY(cluster_number(f, r, &cluster));
-    TRY(identity_get(f, p, a, &found));
+    TRY(place_identity(f, p, a, &found));
     *out = found != NULL && found->cluster == cluster;
     return NULL;
 }
@@ -64,7 +64,7 @@ struct status *place_open_own(struct fiber *f, struct router *r, struct arena *a
         return NULL;
     }
     Sherd__V1__ArchiveIdentity *found;
-    TRY(identity_get(f, *out, a, &found));
+    TRY(place_identity(f, *out, a, &found));
     if (found != NULL) {
         return status_hint(
             status_sql(INVALID, "55000", "another cluster has taken over \"%s\"", url),
@@ -118,6 +118,17 @@ static const char *occupant(struct router *r, struct arena *a,
     return strcmp(found->scope, mine->scope) != 0 ? found->scope : NULL;
 }
 
+/* Only a new archive takes over the backups of a dropped one. */
+static bool archive_exists(struct router *r, struct arena *a, uint64_t id)
+{
+    struct records l = archives_list(r, a);
+    bool exists = false;
+    for (int i = 0; i < l.n; i++) {
+        exists |= ((const Sherd__V1__ArchiveDesc *)l.v[i])->id == id;
+    }
+    return exists;
+}
+
 struct status *place_may_refuse(struct status *st, const char *consequence)
 {
     if (!status_is(st, STATUS_IO)) {
@@ -138,13 +149,14 @@ struct status *place_claim(struct fiber *f, struct router *r, const char *url, c
     mine.archive_id = archive_id;
     TRY(place_open(f, a, url, &r->config->backup, &p));
     TRY(cluster_number(f, r, &mine.cluster));
-    TRY(identity_get(f, p, a, &found));
+    TRY(place_identity(f, p, a, &found));
     const char *other = found != NULL ? occupant(r, a, found, &mine) : NULL;
     if (other != NULL) {
         return status_hint(
             status_sql(INVALID, "55000", "\"%s\" holds the backups of %s", url, other),
             "Choose another directory or prefix.");
     }
+    TRY(archive_exists(r, a, archive_id) ? place_need_archive(f, p, url, archive_id) : NULL);
     TRY(place_make(f, p));
     struct status *written = place_put(f, p, ARCHIVE_IDENTITY, &mine);
     bool is_same = found != NULL && slice_eq(pb_pack_in(found, a), pb_pack_in(&mine, a));
