@@ -57,12 +57,10 @@ void cluster_clock_set(struct loop *l, const struct clock_news *news)
     c->offset_us = news->offset_us;
     c->timestamp_offset_us = news->offset_us + news->lead_us;
     c->is_set = true;
-    if (news->is_agreed) {
-        c->last_step = news->last_step;
-        c->witnessed_offset_us = news->offset_us - news->doubt_us;
-        c->witnessed_timestamp_offset_us = news->offset_us + news->lead_us;
-        c->agreed_until_us = monotonic_us(l) + CLOCK_AGREEMENT_US;
-    }
+    c->last_step = news->last_step;
+    c->witnessed_offset_us = news->offset_us - news->doubt_us;
+    c->witnessed_timestamp_offset_us = news->offset_us + news->lead_us;
+    c->agreed_until_us = monotonic_us(l) + CLOCK_AGREEMENT_US;
 }
 
 bool cluster_clock_get(struct loop *l, struct clock_news *out)

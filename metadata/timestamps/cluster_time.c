@@ -42,18 +42,16 @@ void cluster_time_hear(struct clock_exchange *x, struct loop *l, uint64_t sent_n
     const Sherd__V1__ClusterTime *t = reply->time;
     if (t ==
         nullptr) { /* The leader is of an earlier release, in which each node had its own time. */
-        cluster_clock_set(
-            l, &(struct clock_news){.offset_us = loop_host_offset_us(l), .is_agreed = true});
+        cluster_clock_set(l, &(struct clock_news){.offset_us = loop_host_offset_us(l)});
         return;
     }
     int64_t now_us = (int64_t)(loop_clock_ns(l) / 1000);
     int64_t error_us = now_us - (int64_t)(sent_ns / 1000);
-    if (t->term == 0 || error_us > CLOCK_AGREEMENT_US / 2) { /* It is no news, or old news. */
+    if (error_us > CLOCK_AGREEMENT_US / 2) { /* It is old news. */
         return;
     }
     *x = (struct clock_exchange){t->term, t->leader_us - now_us, error_us};
-    struct clock_news was;
-    if (!t->is_agreed && cluster_clock_get(l, &was)) { /* One leader's word is no better. */
+    if (!t->is_agreed) { /* One leader's word is no better than this node's own. */
         return;
     }
     int64_t least_us = x->leader_us + t->offset_us;
@@ -62,7 +60,6 @@ void cluster_time_hear(struct clock_exchange *x, struct loop *l, uint64_t sent_n
                                               .lead_us = t->lead_us,
                                               .doubt_us = t->doubt_us,
                                               .last_step = t->last_step,
-                                              .is_agreed = t->is_agreed,
                                               .is_disputed = t->is_disputed});
 }
 
@@ -114,8 +111,7 @@ static struct status *write_confirmed(struct meta_client *c, struct slice log, u
 {
     struct clock_news news;
     struct clock_doubt doubt = clock_log_doubt(log);
-    bool is_current = cluster_clock_get(c->loop, &news) && news.is_agreed &&
-                      news.last_step == clock_log_last(log).to;
+    bool is_current = cluster_clock_get(c->loop, &news) && news.last_step == clock_log_last(log).to;
     int64_t behind_us = news.offset_us - loop_host_offset_us(c->loop);
     if (is_current && llabs(behind_us) < CLOCK_TOLERANCE_US) {
         clock_log_confirm(out, log, now_ts);

@@ -268,7 +268,6 @@ struct status *meta_handle_timestamp_wait(struct fiber *f, struct rpc_context *c
     metric_add(waits_metric, 1);
     for (;;) {
         TRY(meta_serving(f, s));
-        TRY(timekeeper_start(f, s));
         uint64_t term = s->term;
         TRY(meta_confirm(f, s));
         /* The confirmation was for the leader of that term, its window included. */

@@ -182,8 +182,7 @@ static void finish_start(struct meta_server *s)
     meta_oracle_open(s);
 }
 
-/* The node's own clock continues the predecessor's time, if it has heard of the last step. Otherwise
- * its wall clock stands in for the majority until the heartbeats have come. */
+/* The node's own clock continues the predecessor's time, if it has heard of the last step. */
 static bool has_continuous_clock(struct meta_server *s)
 {
     uint64_t last_step = 0;
@@ -210,6 +209,12 @@ static bool has_unknown_past(struct meta_server *s, int64_t change_us)
     return follows_earlier_release(s) && (change_us < -RESTART_US || lead_us(s) != 0);
 }
 
+static void continue_at(struct meta_server *s, int64_t offset_us)
+{
+    set_offset(s, offset_us);
+    s->time.witnessed_ts = ts_of(time_us(s) + lead_us(s));
+}
+
 void timekeeper_lead(struct meta_server *s)
 {
     s->time = (struct timekeeper){};
@@ -220,29 +225,27 @@ void timekeeper_lead(struct meta_server *s)
         (has_unknown_past(s, change_us) || (llabs(change_us) > RESTART_US && !is_continuous))) {
         return;
     }
-    set_offset(s, offset_us);
+    continue_at(s, offset_us);
     uint64_t last_step = 0;
     s->time.witnessed_ts =
         is_continuous ? tso_of_wall(cluster_clock_witnessed_timestamp_ms(s->loop, &last_step))
         : is_new      ? 0
-                      : ts_of(time_us(s) + lead_us(s));
+                      : s->time.witnessed_ts;
     finish_start(s);
 }
 
-struct status *timekeeper_start(struct fiber *f, struct meta_server *s)
+/* For a leader whose own clock is far from the last timestamp. The offset is that of a majority. */
+static struct status *start_by_votes(struct fiber *f, struct meta_server *s, int64_t offset_us)
 {
-    while (!s->time.is_started && s->time.is_stepping && meta_is_ready(s)) {
-        TRY(cond_wait(f, &s->tso_cond));
-    }
-    if (s->time.is_started || !meta_is_ready(s)) {
-        return nullptr;
-    }
     uint64_t term = s->term;
     resume(s);
-    int64_t offset_us = first_offset_us(s), least_us = witnessed_us(s) - monotonic_us(s);
-    if (has_unknown_past(s, offset_us - s->time.offset_us)) {
+    int64_t change_us = offset_us - s->time.offset_us;
+    int64_t least_us = witnessed_us(s) - monotonic_us(s);
+    if (has_unknown_past(s, change_us)) {
         TRY(take_step(f, s, offset_us, STEP_FROM_UNKNOWN));
-    } else if (offset_us > s->time.offset_us) {
+    } else if (llabs(change_us) <= RESTART_US) {
+        continue_at(s, offset_us);
+    } else if (change_us > 0) {
         TRY(take_step(f, s, offset_us, STEP_OVER_SILENCE));
     } else if (doubt_of(s).ms != 0) {
         TRY(take_step(f, s, offset_us > least_us ? offset_us : least_us, STEP_OF_CLOCKS));
@@ -253,20 +256,27 @@ struct status *timekeeper_start(struct fiber *f, struct meta_server *s)
     return nullptr;
 }
 
+/* The survivor's clock is the only one left. W2 and W3 hold for it as for a majority. */
 void timekeeper_rescue(struct meta_batch *b, uint64_t last_known, int64_t wall_ms)
 {
     SCOPED_BUF(log);
     struct slice old = log_in(&b->work);
-    uint64_t present = tso_of_wall(wall_ms + clock_log_last(old).lead_ms);
+    struct clock_doubt was = clock_log_doubt(old), doubt = {.confirmed_at = was.confirmed_at};
     struct clock_step step = {.from = max_u64(last_known, clock_log_last(old).to),
-                              .to = ts_of(us_of(max_u64(present, b->fsm->tso_limit)) + RESCUE_US),
                               .kind = STEP_OVER_SILENCE};
+    bool is_in_doubt = step.from < was.settles_at;
+    int64_t known_ms = clock_log_time(old, step.from);
+    int64_t witnessed_ms = known_ms - (is_in_doubt ? was.ms : 0);
+    wall_ms = wall_ms < TIME_MAX_US / MS_US ? wall_ms : known_ms;
+    wall_ms = wall_ms > witnessed_ms ? wall_ms : witnessed_ms;
+    uint64_t present = tso_of_wall(wall_ms + clock_log_last(old).lead_ms);
+    step.to = ts_of(us_of(max_u64(present, b->fsm->tso_limit)) + RESCUE_US);
     step.lead_ms = tso_wall_ms(step.to) - wall_ms;
-    struct clock_doubt doubt = {.confirmed_at = clock_log_doubt(old).confirmed_at};
-    int64_t doubt_us = (wall_ms - clock_log_time(old, step.from)) * MS_US;
+    int64_t doubt_us = (wall_ms - witnessed_ms) * MS_US;
     if (doubt_us > RESTART_US) {
         doubt.ms = doubt_us / MS_US;
         doubt.settles_at = step.to + ts_of(settling_us(doubt_us));
+        doubt.is_disputed = is_in_doubt && was.is_disputed;
     }
     clock_log_put(&log, old, doubt, &step);
     meta_batch_put(b, slice_str(META_KEY_CLOCK), buf_slice(&log));
@@ -329,7 +339,7 @@ static bool find_majority(struct meta_server *s, struct majority *out)
     SCOPED_ARENA(a);
     int64_t *least = ARENA_ARRAY(a, int64_t, s->seen_count + 1);
     int64_t *most = ARENA_ARRAY(a, int64_t, s->seen_count + 1);
-    int64_t offset_us = s->time.offset_us;
+    int64_t offset_us = s->time.is_started ? s->time.offset_us : first_offset_us(s);
     size_t heard = 0, votes = 0;
     for (size_t i = 0; i < s->seen_count; i++) {
         const struct clock_vote *v = &s->seen[i].vote;
@@ -395,12 +405,14 @@ struct status *timekeeper_look(struct fiber *f, struct meta_server *s)
 {
     struct timekeeper *t = &s->time;
     struct majority m;
-    TRY(timekeeper_start(f, s));
     uint64_t now_ns = loop_clock_ns(s->loop);
     int64_t passed_us = (int64_t)(now_ns - t->looked_ns) / 1000;
-    if (!meta_is_ready(s) || !t->is_started || t->is_stepping ||
+    if (!meta_is_ready(s) || t->is_stepping ||
         (passed_us < LOOK_US && s->seen_count > GROUP_REPLICAS_MAX) || !find_majority(s, &m)) {
         return nullptr;
+    }
+    if (!t->is_started) {
+        return m.is_split ? nullptr : start_by_votes(f, s, m.offset_us);
     }
     t->looked_ns = now_ns;
     uint64_t now_ts = ts_of(time_us(s) + lead_us(s));
@@ -445,7 +457,7 @@ Sherd__V1__ClusterTime *timekeeper_tell(struct meta_server *s, struct arena *a)
     struct clock_doubt doubt = doubt_of(s);
     Sherd__V1__ClusterTime *out = ARENA_NEW(a, Sherd__V1__ClusterTime);
     sherd__v1__cluster_time__init(out);
-    out->term = t->is_started ? s->term : 0;
+    out->term = s->term;
     out->leader_us = monotonic_us(s);
     out->offset_us = t->offset_us;
     out->lead_us = s->tso.offset_us - t->offset_us;

@@ -2,7 +2,7 @@
  * The cluster's time on the metadata leader (docs/internals/witnesses.md#time). It runs on the leader's
  * monotonic clock, and follows the majority of the wall clocks that the heartbeats report.
  *
- *  W1  A step is in the clock log before a timestamp or a reply shows it.
+ *  W1  A step rests on the votes of a majority or on a rescue, and is in the clock log before a timestamp or a reply shows it.
  *  W2  The witnessed time never jumps ahead, unless a step has lasted or was confirmed.
  *  W3  The time never falls below the witnessed time, with the same two exceptions. Rows that got their
  *      time from a clock that is behind would otherwise expire as soon as it is corrected.
@@ -49,10 +49,9 @@ static inline uint64_t timekeeper_limit(uint64_t least)
     return least | (tso_of_wall(1) - 1);
 }
 
-/* In the turn in which the server becomes the leader. It is started at once unless that takes a step. */
+/* In the turn in which the server becomes the leader. It is started at once unless that takes a step,
+ * which needs the votes of a majority. */
 void timekeeper_lead(struct meta_server *s);
-/* Logs that step. The caller checks `is_started` afterwards. */
-struct status *timekeeper_start(struct fiber *f, struct meta_server *s) STATUS_MUST_CHECK;
 
 void timekeeper_take(struct meta_server *s, struct meta_node_seen *seen,
                      const Sherd__V1__ClockReading *reading);

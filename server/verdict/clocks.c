@@ -15,10 +15,8 @@ constexpr int64_t OFF_US = 5 * SECOND_US;
 void clock_judge_own(const struct node *n, struct diagnosis *l)
 {
     struct clock_news news;
-    if (!cluster_clock_get(n->loop, &news)) {
-        return;
-    }
-    int64_t ahead_us = loop_host_offset_us(n->loop) - news.offset_us;
+    int64_t ahead_us =
+        cluster_clock_get(n->loop, &news) ? loop_host_offset_us(n->loop) - news.offset_us : 0;
     if (n->awaits_time) {
         diagnosis_add(
             l, CONDITION_CLOCK_OFF,

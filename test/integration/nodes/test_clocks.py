@@ -1,7 +1,10 @@
 #!/usr/bin/python3
 """docs/operating/production.md#clocks: nothing expires on the word of wrong clocks, and correcting them ends every effect."""
 import contextlib
+import os
 import re
+import shutil
+import subprocess
 import sys
 import time
 
@@ -206,6 +209,60 @@ def two_clocks_differ_at_a_start(stack):
     s.expect_all_kept()
 
 
+def a_cluster_is_put_back_behind_its_archive(stack):
+    """The backups of the history that it has left would hide its own."""
+    s = Site(stack, 1)
+    server = s.n[1]
+    expect(server.stop() == 0, server.text())
+    shutil.copytree(server.data, f"{server.dir}/copy", ignore=shutil.ignore_patterns("ballast"))
+    s.n.start(1)
+    s.db = s.n.connect()
+    s.set_clocks(WEEK)
+    await_time(s.db, WEEK)
+    query(s.db, "BACKUP a")
+    server.stop()
+    s.set_clocks(0)
+    shutil.rmtree(server.data)
+    os.rename(f"{server.dir}/copy", server.data)
+    s.n.start(1)
+    s.db = s.n.connect()
+    for sql in "BACKUP a", "BACKUP a FULL":
+        expect_text(s.refusal(sql), "uses for other transactions", "at another location")
+    s.await_status("uses for other transactions", 1)
+
+
+def a_salvage_takes_no_time_from_its_clock(stack):
+    s = Site(stack, 1)
+    server = s.n[1]
+    s.set_clocks(WEEK)
+    await_time(s.db, WEEK)
+    for number, (seconds, time_s) in enumerate(((WEEK, WEEK), (225 * YEAR, WEEK), (-YEAR, 0))):
+        server.stop()
+        s.set_clocks(seconds)
+        folder = f"{server.dir}/salvaged-{number}"
+        subprocess.run([server.binary, "--config", server.config(), "--salvage", folder], env=server.environment, check=True,
+                       capture_output=True)
+        server.values["storage.data_dir"] = folder
+        s.n.start(1)
+        s.db = s.n.connect()
+        expect(abs(ahead_s(s.db) - time_s) < 30 and s.one("SELECT sherd_snapshot() > 0"), f"the time is {ahead_s(s.db)} s ahead")
+        if time_s != 0:
+            await_that(lambda: "nothing expires by that time" in s.n.sherd("status")[1], "the doubt stays", PATIENCE_S, interval=0.3)
+        expect(s.left()[:2] == (100, 1), s.left())
+
+
+def a_location_has_another_archive(stack):
+    s = Site(stack, 1)
+    own, other = f"{s.n[1].dir}/a", f"{s.n[1].dir}/b"
+    query(s.db, f"CREATE ARCHIVE b TO 'file://{other}'")
+    files = sorted(os.listdir(f"{other}/m"))
+    os.rename(own, f"{own}.away")
+    os.symlink(other, own)
+    for sql in "BACKUP a", "BACKUP a FULL", "DROP ARCHIVE a WITH FILES":
+        expect_text(s.refusal(sql), "holds the backups of")
+    expect(sorted(os.listdir(f"{other}/m")) == files, "the other archive has changed")
+
+
 def a_jump_that_lasts_needs_no_operator(stack):
     s = Site(stack, 1)
     s.set_clocks(6)
@@ -237,5 +294,6 @@ def run(case):
 if __name__ == "__main__":
     CASES = (the_leaders_clock_is_ahead, all_clocks_jump_and_are_corrected, a_start_comes_a_week_later, a_jump_that_lasts_needs_no_operator,
              two_clocks_differ_at_a_start, all_clocks_are_set_back, the_leaders_clocks_run_fast, one_clock_is_wrong_at_a_start,
-             a_machine_wakes_a_week_later)
+             a_machine_wakes_a_week_later, a_cluster_is_put_back_behind_its_archive,
+             a_salvage_takes_no_time_from_its_clock, a_location_has_another_archive)
     sys.exit(run_cases([(c.__name__, lambda c=c: run(c)) for c in CASES if c.__name__ in sys.argv or len(sys.argv) == 1]))

@@ -3,7 +3,7 @@
  *
  * The node runs it on its monotonic clock, and corrects it with each heartbeat (metadata/cluster_time.h).
  * So a step of the machine's wall clock changes nothing here. loop_wall_us() returns this time, or that of
- * the machine until the first heartbeat.
+ * the machine until the first agreement.
  *
  * The *witnessed* time is what a majority of the wall clocks and the monotonic clocks agree on. Only it
  * may decide that something has expired. It stands still soon after the last agreement.
@@ -27,12 +27,11 @@ struct clock_news {
     int64_t lead_us;    /* of the timestamps over the time */
     int64_t doubt_us;   /* of the time over the witnessed time */
     uint64_t last_step; /* clock_log_last() of the log that `lead_us` belongs to */
-    bool is_agreed;     /* False: the witnessed time stays as it is. */
     bool is_disputed;   /* The wall clocks contradict the monotonic ones. */
 };
 
 void cluster_clock_set(struct loop *l, const struct clock_news *news);
-/* The last news, or false if there were none. It is for loop 0. */
+/* The last agreement, or false if there was none. It is for loop 0. */
 bool cluster_clock_get(struct loop *l, struct clock_news *out);
 
 /* The milliseconds of a timestamp of the present, as far as this node can tell without a call. */
