@@ -6,6 +6,8 @@
 #include "base/order.h"
 #include "base/scoped.h"
 #include "base/version.h"
+#include "metadata/client.h"
+#include "metadata/frozen.h"
 #include "set_aside.h"
 
 #include "sherd/v1/node.pb-c.h"
@@ -22,17 +24,32 @@
 struct served {
     struct identity *id;
     const struct config *config;
+    struct meta_client *const *meta; /* It points to NULL until the node has one. */
     uint64_t process;
     bool is_rejoining;
 };
 
 static struct served served;
 
+static void tell_holders(struct meta_client *meta, struct arena *a, Sherd__V1__IdentityReply *r)
+{
+    uint64_t ids[NODE_LIST_MAX];
+    r->lacks_shard_map = meta == NULL || !meta_is_ready(meta);
+    size_t count = r->lacks_shard_map ? 0 : shard_map_nodes(meta, ids, NODE_LIST_MAX);
+    r->holders = ARENA_ARRAY(a, Sherd__V1__NodeAddress *, count + 1);
+    for (size_t i = 0; i < count; i++) {
+        const Sherd__V1__NodeDesc *d = NULL;
+        if (meta_get_node(meta, a, ids[i], &d) && d != NULL && d->address != NULL) {
+            r->holders[r->n_holders++] = d->address;
+        }
+    }
+}
+
 static struct status *identity_handler(struct fiber *f, struct rpc_context *ctx,
                                        const void *request, void **out_reply, void *handler_ctx)
 {
     (void)f;
-    (void)request;
+    const Sherd__V1__IdentityRequest *q = request;
     const struct served *s = handler_ctx;
     Sherd__V1__IdentityReply *r = ARENA_NEW(ctx->arena, Sherd__V1__IdentityReply);
     sherd__v1__identity_reply__init(r);
@@ -51,14 +68,18 @@ static struct status *identity_handler(struct fiber *f, struct rpc_context *ctx,
         r->formed[i]->node_id = s->id->formed[i].node_id;
         r->formed[i]->nonce = s->id->formed[i].nonce;
     }
+    if (q->wants_holders) {
+        tell_holders(*s->meta, ctx->arena, r);
+    }
     *out_reply = r;
     return NULL;
 }
 
 void formation_serve(struct grpc_front *front, struct identity *id, const struct config *c,
-                     uint64_t process, bool is_rejoining)
+                     struct meta_client *const *meta, uint64_t process, bool is_rejoining)
 {
     served.is_rejoining = is_rejoining;
+    served.meta = meta;
     served.process = process;
     served.id = id;
     served.config = c;

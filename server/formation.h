@@ -23,9 +23,11 @@
 
 #include "sherd/v1/metadata.pb-c.h"
 
-/* Answers Node.Identity with *id (kept current by the caller). Before grpc_front_start(). */
+struct meta_client;
+
+/* Answers Node.Identity with *id and *meta (kept current by the caller). Before grpc_front_start(). */
 void formation_serve(struct grpc_front *front, struct identity *id, const struct config *c,
-                     uint64_t process, bool is_rejoining);
+                     struct meta_client *const *meta, uint64_t process, bool is_rejoining);
 
 /* Whether the directory has formed its cluster, and no salvage has changed the cluster's id since. */
 bool formation_has_founded(const struct identity *id);

@@ -229,7 +229,7 @@ static struct status *await_heartbeat(struct fiber *f, struct node *n)
 static bool has_agreed_time(struct node *n)
 {
     struct clock_news news;
-    return cluster_clock_get(n->loop, &news) && news.is_agreed;
+    return cluster_clock_get(n->loop, &news);
 }
 
 static void heartbeat_fiber(struct fiber *f, void *arg)
@@ -622,7 +622,7 @@ static struct status *start_listening(struct node *n)
     sockets_mark_port(c->raft_port, PORT_RAFT);
     TRY(security_start(n));
     n->process = loop_random(n->loop) | 1;
-    formation_serve(n->front, &n->identity, c, n->process, rejoin_is_due(n));
+    formation_serve(n->front, &n->identity, c, &n->meta, n->process, rejoin_is_due(n));
     copies_serve(n);
     crashes_serve(n);
     node_admin_register(n);

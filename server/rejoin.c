@@ -379,38 +379,82 @@ bool rejoin_doubts_state(const char *message)
     return strstr(message, DOUBT) != NULL;
 }
 
-/* A node listens only when it has opened its first stores, or rejoins. Returns 0 unless it is the former,
+struct witness {
+    uint64_t node_id;
+    const char *host;
+    uint16_t port;
+    uint64_t process; /* 0: it is silent */
+};
+
+struct witnesses {
+    struct witness *v;
+    int count;
+    bool has_holders;
+};
+
+/* A node listens only when it has opened its first stores, or rejoins. Returns NULL unless it is the former,
  * and the stores are not ones that it has just emptied. */
-static uint64_t process_with_stores(struct fiber *f, const struct node *n, int peer)
+static const Sherd__V1__IdentityReply *ask_witness(struct fiber *f, const struct node *n,
+                                                   const struct witness *w, struct arena *a)
 {
-    SCOPED_ARENA(a);
-    const struct identity *id = &n->identity;
     Sherd__V1__IdentityRequest who = SHERD__V1__IDENTITY_REQUEST__INIT;
     Sherd__V1__IdentityReply *there = NULL;
+    who.wants_holders = true;
     uint64_t old = fiber_set_deadline(f, loop_clock_ns(n->loop) + ms_to_ns(PROBE_MS));
-    bool has_failed = status_consume(grpc_unary_call(
-        f, n->loop, id->peers[peer].host, id->peers[peer].grpc_port, "/sherd.v1.Node/Identity",
-        &who.base, &sherd__v1__identity_reply__descriptor, a, (void **)&there));
+    bool has_failed = status_consume(
+        grpc_unary_call(f, n->loop, w->host, w->port, "/sherd.v1.Node/Identity", &who.base,
+                        &sherd__v1__identity_reply__descriptor, a, (void **)&there));
     fiber_set_deadline(f, old);
     return has_failed || there->is_rejoining || there->lacks_state ||
-                   there->cluster_id != id->cluster_id
-               ? 0
-               : there->process;
+                   there->cluster_id != n->identity.cluster_id
+               ? NULL
+               : there;
 }
 
-/* The peers are the metadata nodes. With one silent at most, a replica of their group is left. A peer must answer
- * twice, because its start may still end at a further store. */
+static void add_holders(struct witnesses *all, const Sherd__V1__IdentityReply *r, uint64_t own_id)
+{
+    all->has_holders |= !r->lacks_shard_map;
+    for (size_t i = 0; i < r->n_holders && all->count < NODE_LIST_MAX; i++) {
+        const Sherd__V1__NodeAddress *x = r->holders[i];
+        bool is_known = x->node_id == own_id;
+        for (int k = 0; k < all->count; k++) {
+            is_known |= all->v[k].node_id == x->node_id;
+        }
+        if (!is_known) {
+            all->v[all->count++] = (struct witness){x->node_id, x->host, (uint16_t)x->grpc_port, 0};
+        }
+    }
+}
+
+/* The witnesses are the metadata nodes, and the holders of shards that those name. With one silent at most, a
+ * replica of each group is left. Each must answer twice, because its start may still end at a further store. */
 static struct status *ask_for_stores(struct fiber *f, const struct node *n, const char **out_note)
 {
     SCOPED_ARENA(a);
-    int count = n->identity.peer_count, silent = 0;
-    uint64_t *processes = ARENA_ARRAY(a, uint64_t, (size_t)count + 1);
-    for (int i = 0; i < count; i++) {
-        processes[i] = process_with_stores(f, n, i);
+    const struct identity *id = &n->identity;
+    struct witnesses all = {.v = ARENA_ARRAY(a, struct witness, NODE_LIST_MAX)};
+    int silent = 0, answering = 0;
+    for (; all.count < id->peer_count; all.count++) {
+        const struct identity_peer *p = &id->peers[all.count];
+        all.v[all.count] = (struct witness){p->node_id, p->host, p->grpc_port, 0};
+    }
+    for (int i = 0; i < all.count; i++) {
+        const Sherd__V1__IdentityReply *r = ask_witness(f, n, &all.v[i], a);
+        if (r != NULL) {
+            all.v[i].process = r->process;
+            answering += i < id->peer_count;
+            add_holders(&all, r, id->node_id);
+        }
     }
     TRY(fiber_sleep(f, ms_to_ns(PROBE_MS)));
-    for (int i = 0; i < count; i++) {
-        silent += processes[i] == 0 || process_with_stores(f, n, i) != processes[i];
+    if (!all.has_holders && 2 * answering > id->peer_count + n->config->role_metadata) {
+        *out_note = NOTE_READ_FAILED; /* They are a majority, and will soon know the holders. */
+        return NULL;
+    }
+    for (int i = 0; i < all.count; i++) {
+        const Sherd__V1__IdentityReply *r =
+            all.v[i].process != 0 ? ask_witness(f, n, &all.v[i], a) : NULL;
+        silent += r == NULL || r->process != all.v[i].process;
     }
     if (silent <= 1) {
         *out_note = NOTE_PEERS_ANSWER;

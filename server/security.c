@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "base/loop/host_clock.h"
 #include "base/mem.h"
+#include "base/scoped.h"
 #include "base/tls/revocation.h"
 #include "console/console.h"
 #include "quorum.h"
@@ -20,17 +21,17 @@
 #define MARK "secured" /* an empty file in the data directory: the node has run with certificates */
 #define ENDS_SOON_S (INT64_C(30) * 86400)
 
-static bool has_file(const struct config *c, const char *name)
+/* A lookup that fails must not excuse the node. */
+static bool has_run_without_certificates(const struct config *c)
 {
-    char *path = mem_printf("%s/%s", c->data_dir, name);
-    bool has = disk_may_exist(path);
-    mem_free(path);
-    return has;
+    SCOPED_ARENA(a);
+    return access(arena_printf(a, "%s/identity", c->data_dir), F_OK) == 0 &&
+           !disk_may_exist(arena_printf(a, "%s/" MARK, c->data_dir));
 }
 
 struct status *security_check_start(const struct config *c)
 {
-    if (!config_is_exposed(c) || c->insecure || (has_file(c, "identity") && !has_file(c, MARK))) {
+    if (!config_is_exposed(c) || c->insecure || has_run_without_certificates(c)) {
         return NULL;
     }
     return status_hint(

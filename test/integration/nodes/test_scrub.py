@@ -246,6 +246,26 @@ def wrong_bytes_pass_at_a_start(stack):
         expect(not any(os.path.exists(f"{server.data}/set-aside") for server in c.values()), "a node has given up its files")
 
 
+def wrong_bytes_pass_on_nodes_without_metadata(stack):
+    """The metadata nodes have their stores, but the other holders of a shard do not."""
+    c = stack.enter_context(Servers(3, {"storage.replica_check_interval": "0s"}))
+    for number in 4, 5:
+        c.join(number, {"node.roles": "[shard, router]"})
+    query(c.connect(), "CREATE TABLE t (id int PRIMARY KEY) WITH (sharding = 'hash', shards = 10); INSERT INTO t VALUES (1)")
+    await_that(lambda: {r["node"] for s in json.loads(c.sherd("status --json")[1])["shards"] for r in s["replicas"]} >= {4, 5},
+               "the new nodes have replicas", interval=0.3)
+    faulty = {number: stack.enter_context(SlowDisk(c[number].data, faulty=b"*/state*/MANIFEST*", zeroes_reads=1)) for number in (1, 4, 5)}
+    c.kill(*faulty)
+    for number, disk in faulty.items():
+        c[number].environment.update(disk.environment)
+        c[number].spawn()
+    await_that(lambda: all("is kept and read again" in c[number].text() for number in faulty), "the starts wait")
+    expect(not any(os.path.exists(f"{server.data}/set-aside") for server in c.values()), "a node has given up its files")
+    for disk in faulty.values():
+        disk.set(zeroes_reads=0)
+    c.await_ready(*faulty)
+
+
 def a_failed_lookup_is_no_absence(stack):
     s = stack.enter_context(Server())
     disk = stack.enter_context(SlowDisk(s.data, faulty=b"*/CURRENT"))
@@ -299,4 +319,5 @@ if __name__ == "__main__":
                   no_node_is_removed_while_another_has_damage, a_misplaced_block_of_whole_records_is_repaired,
                   a_lost_header_is_not_encrypted_anew, failed_reads_pass_on_one_node, failed_reads_pass_on_all_nodes,
                   wrong_bytes_pass_at_a_start, wrong_bytes_of_a_new_table_pass, a_failed_lookup_is_no_absence,
+                  wrong_bytes_pass_on_nodes_without_metadata,
                   a_rejoin_ends_when_the_log_is_back, local_damage, local_damage_after_repairs, local_damage_of_the_only_copy)))
