@@ -2,6 +2,7 @@
 #include "role_sync.h"
 
 #include "api/timestamps.h"
+#include "base/loop/cluster_clock.h"
 #include "base/scoped.h"
 #include "catalog/acl.h"
 #include "catalog/names.h"
@@ -147,13 +148,14 @@ enum freshness {
     SUPERSEDED, /* A newer token of the same account has set the memberships. */
 };
 
-/* A revocation that bears a time which the cluster has since taken back preceded the last step. */
+/* A revocation that bears a time which the cluster has since taken back preceded the last step. One
+ * that is only seconds ahead may come from a node whose clock differs from this one. */
 static int64_t revoked_at(struct router *r, const Sherd__V1__RoleDesc *role)
 {
     struct clock_step last = clock_log_last(meta_clock_log(r->meta));
     int64_t ms = role->groups_revoked_at * 1000;
-    bool is_taken_back =
-        ms > loop_wall_ms(r->loop) && last.lead_ms > 0 && ms <= tso_wall_ms(last.to);
+    bool is_taken_back = ms > loop_wall_ms(r->loop) + (CLOCK_AGREEMENT_US / 1000) &&
+                         last.lead_ms > 0 && ms <= tso_wall_ms(last.to);
     return is_taken_back ? (meta_time_ms(r->meta, last.to) / 1000) + 1 : role->groups_revoked_at;
 }
 

@@ -621,6 +621,7 @@ struct status *inner_cursor_fetch(struct fiber *f, struct session *s, const stru
     if (p == NULL) {
         return not_found(x->name);
     }
+    TRY(p->is_hold && p->plan != NULL && !x->is_move ? user_types_of_cursor_exist(s, p) : NULL);
     statement.direction = (PgQuery__FetchDirection)x->direction;
     statement.how_many = x->count;
     statement.portalname = p->name;

@@ -646,6 +646,9 @@ struct status *show_statement(struct fiber *f, struct session *s, const void *no
 bool user_type_put(struct session *s, type_oid type, int64_t id, struct buf *out);
 struct status *user_type_find(struct session *s, type_oid type, struct slice name,
                               int64_t *out) STATUS_MUST_CHECK;
+/* Stored code keeps the values of a held cursor, and only the present catalog describes them there. */
+struct status *user_types_of_cursor_exist(struct session *s,
+                                          const struct portal *p) STATUS_MUST_CHECK;
 int user_type_fields(void *ctx, type_oid type, struct arena *a, const struct type_field **out);
 struct status *user_type_judge(void *ctx, const struct type_field *field,
                                const struct datum *value) STATUS_MUST_CHECK;

@@ -32,6 +32,50 @@ static uint32_t generation_in(const struct catalog *c, uint32_t id)
     return t != NULL ? table_generation(t->version) : 0;
 }
 
+static bool has_gone(const struct catalog *then, const struct catalog *now, uint32_t id)
+{
+    return catalog_type_by_id(then, id) != NULL &&
+           (catalog_type_by_id(now, id) == NULL ||
+            generation_in(now, id) != generation_in(then, id));
+}
+
+static bool names_dropped_type(const struct plan *p, const struct catalog *now)
+{
+    bool does = false;
+    for (int i = 0; i < p->q->ndeps; i++) {
+        does |= has_gone(p->catalog, now, p->q->deps[i]->id);
+    }
+    for (int i = 0; i < p->q->ntypes; i++) {
+        does |= has_gone(p->catalog, now, p->q->types[i]->id);
+    }
+    return does;
+}
+
+struct status *user_types_of_cursor_exist(struct session *s, const struct portal *p)
+{
+    const struct plan_column *columns;
+    struct catalog *now = session_catalog(s);
+    const char *lost = NULL;
+    for (int i = plan_columns(p->plan, &columns); i-- > 0;) {
+        type_oid type = type_element(columns[i].type);
+        type = type != 0 ? type : columns[i].type;
+        if (type == TYPE_RECORD
+                ? names_dropped_type(p->plan, now)
+                : type_is_user(type) && has_gone(p->plan->catalog, now, type_user_id(type))) {
+            lost = columns[i].name;
+        }
+    }
+    catalog_unref(now);
+    return lost == NULL
+               ? NULL
+               : status_hint(
+                     status_sql(NOT_FOUND, "42704",
+                                "column \"%s\" of cursor \"%s\" depends on a table or a type that "
+                                "has been dropped",
+                                lost, p->name),
+                     "Close the cursor. Next time, select the fields, or cast the value to text.");
+}
+
 /* The rows of a held cursor outlive its locks, so a type in them may have been dropped, and a temporary
  * table may have its id by now. Only the cursor's own catalog describes such a type. */
 static struct catalog *catalog_for_output(struct session *s, type_oid type)
@@ -41,10 +85,7 @@ static struct catalog *catalog_for_output(struct session *s, type_oid type)
         return now;
     }
     struct catalog *then = s->sending->plan->catalog;
-    uint32_t id = type_user_id(type);
-    if (catalog_type_by_id(then, id) == NULL ||
-        (catalog_type_by_id(now, id) != NULL &&
-         generation_in(now, id) == generation_in(then, id))) {
+    if (!has_gone(then, now, type_user_id(type))) {
         return now;
     }
     catalog_unref(now);

@@ -100,6 +100,9 @@ def a_held_cursor_keeps_its_row_type(s):
         oid = query(db, "SELECT 't'::regclass::oid")[0][0]
         for name in "plain NO SCROLL", "back SCROLL":
             query(db, f"DECLARE {name} CURSOR WITH HOLD FOR SELECT t, ARRAY[t]::t[], ROW(t), 'calm'::mood FROM t ORDER BY a")
+        columns = "t", "ARRAY[t]", "ROW(t)", "'calm'::mood", "ROW('calm'::mood)"
+        for number, column in enumerate(columns):
+            query(db, f"DECLARE c{number} CURSOR WITH HOLD FOR SELECT {column} FROM t")
 
         def expect_next(row):
             for name in "plain", "back":
@@ -109,6 +112,8 @@ def a_held_cursor_keeps_its_row_type(s):
         expect_next("(1,2,)")
         query(db, "DROP TABLE t; DROP TYPE mood")
         expect_next("(3,4)")
+        for number in range(len(columns)):
+            fails(db, f"DO $$ DECLARE c refcursor := 'c{number}'; r record; BEGIN FETCH c INTO r; END $$", "42704")
         create_with_id(db, oid, "t", "(z text)")
         query(db, "COMMIT")
         expect_next("(5,6)")
