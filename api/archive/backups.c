@@ -342,10 +342,18 @@ static struct status *need_time_before_jump(const struct backups *l, struct slic
         "Give a timestamp of sherd_snapshot() or of a backup instead.");
 }
 
+static struct status *resolve_rescue(struct slice log, struct moment *at)
+{
+    struct status *st = clock_log_timestamp(log, at->time_ms, &at->first);
+    return st == nullptr ? nullptr
+                         : status_hint(st, "Give the to_ts that sherd_backups shows for the last "
+                                           "backup before the rescue.");
+}
+
 static struct status *resolve_time(const struct backups *l, struct slice log, struct moment *at)
 {
     if (at->is_time && at->is_rescue) {
-        at->first = clock_log_latest(log, at->time_ms);
+        TRY(resolve_rescue(log, at));
     } else if (at->is_time) {
         TRY(clock_log_timestamp(log, at->time_ms, &at->first));
         at->last = at->first | (tso_of_wall(1) - 1);

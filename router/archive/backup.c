@@ -470,7 +470,7 @@ static struct status *check_place(struct fiber *f, const struct backup *b)
     Sherd__V1__ArchiveDesc *x;
     TRY(archive_read(&d, b->run->job->archive, &x));
     TRY(place_need_archive(f, b->place, x->url, x->id));
-    return place_need_history(f, d.router, b->place, x);
+    return place_need_history(f, d.router, b->place, x->name);
 }
 
 struct status *backup_run(struct fiber *f, struct job_run *run)
@@ -513,6 +513,9 @@ struct status *backup_undo(struct fiber *f, struct job_run *run)
         bool is_full = x->full_job == run->job->id;
         *(is_full ? &x->full_job : &x->job) = 0;
         *(is_full ? &x->full_error : &x->error) = run->st->message;
+        if (run->job->percent == 100) { /* It may have written its manifest. */
+            TRY(meta_timestamp(f, run->router->meta, &x->failed_at));
+        }
         if (x->end == 0) { /* CREATE ARCHIVE has failed */
             ddl_delete(&d, archive_key(&d, x->name));
         } else if (strcmp(run->st->sqlstate, "72000") == 0) {

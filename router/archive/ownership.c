@@ -1,10 +1,7 @@
 /* See ownership.h. */
 #include "ownership.h"
 
-#include "api/archive_messages.h"
-#include "metadata/cluster_time.h"
-
-#include <stdlib.h>
+#include "metadata/rescue.h"
 
 struct status *place_need_archive(struct fiber *f, struct place *p, const char *url,
                                   uint64_t archive_id)
@@ -23,31 +20,26 @@ struct status *place_need_archive(struct fiber *f, struct place *p, const char *
         "and create it at another one.");
 }
 
-/* A backup that the archive does not know can also stem from a job that failed after its last write. But then its
- * timestamp has passed, and means the same time as it does here. */
-static struct status *is_foreign(struct fiber *f, struct router *r, struct place *p,
-                                 const struct backup_name *b, bool *out)
+static bool is_own(const Sherd__V1__ArchiveDesc *x, const struct backup_name *b)
 {
-    enum { SLACK_MS = 3000 };
-    SCOPED_ARENA(a);
-    Sherd__V1__ArchiveManifest *m = nullptr;
-    uint64_t now = 0;
-    TRY(meta_timestamp(f, r->meta, &now));
-    TRY(meta_refresh(f, r->meta));
-    struct status *st = manifest_get_without_catalog(f, p, b->name, a, &m);
-    TRY(archive_is_damage(st) ? nullptr : st);
-    *out = b->to > now || (st == nullptr && llabs(clock_log_time(pb_slice(m->clock_log), b->to) -
-                                                  meta_time_ms(r->meta, b->to)) > SLACK_MS);
-    status_free(st);
-    return nullptr;
+    return b->to <= x->end || b->to <= x->failed_at || b->job == x->job || b->job == x->full_job;
 }
 
-struct status *place_need_history(struct fiber *f, struct router *r, struct place *p,
-                                  const Sherd__V1__ArchiveDesc *x)
+/* A new archive continues the backups that it finds, and a rescue may have forgotten the last ones. */
+static bool may_adopt(struct router *r, const Sherd__V1__ArchiveDesc *x)
 {
-    SCOPED_ARENA(a);
+    return x->end == 0 || rescue_is_pending(r->meta) || archive_rescued_ms(r, x) > x->last_full_ms;
+}
+
+/* The record is read after the list, so that it knows each of its jobs in there. */
+struct status *place_need_history(struct fiber *f, struct router *r, struct place *p,
+                                  const char *archive)
+{
+    SCOPED_CHANGE(d, f, r);
+    Sherd__V1__ArchiveDesc *x = nullptr;
     struct backups l = {};
-    struct status *st = backups_list(f, p, a, &l);
+    uint64_t now = 0;
+    struct status *st = backups_list(f, p, d.a, &l);
     if (status_is(st, STATUS_NOT_FOUND)) {
         status_free(st);
         return nullptr;
@@ -55,17 +47,19 @@ struct status *place_need_history(struct fiber *f, struct router *r, struct plac
     if (st != nullptr) {
         return place_may_refuse(st, "the location is not checked for backups of another history");
     }
+    TRY(meta_timestamp(f, r->meta, &now));
+    TRY(meta_refresh(f, r->meta));
+    TRY(archive_read(&d, archive, &x));
     bool has_foreign = false;
-    for (int i = l.n - 1; i >= 0 && l.v[i].to > x->end && !has_foreign; i--) {
-        TRY(is_foreign(f, r, p, &l.v[i], &has_foreign));
+    for (int i = 0; i < l.n; i++) {
+        has_foreign |= !is_own(x, &l.v[i]) && (l.v[i].to > now || !may_adopt(r, x));
     }
     if (!has_foreign) {
         return nullptr;
     }
     return status_hint(
-        status_sql(INVALID, "55000",
-                   "\"%s\" has backups whose timestamps this cluster uses for other transactions",
+        status_sql(INVALID, "55000", "\"%s\" has backups that this cluster has not written",
                    x->url),
-        "This happens when a cluster is put back from copies of its disks. Drop the archive "
-        "without its files, and create it at another location.");
+        "This cluster was copied, or put back from copies of its disks. Drop the archive without "
+        "its files, and create it at another location.");
 }

@@ -206,6 +206,7 @@ static struct status *drop_archive(struct ddl *d, struct statement *s)
     }
     TRY(s->c.with_files ? place_open_own(d->f, d->router, d->a, x->url, &p) : NULL);
     TRY(p != NULL ? place_need_archive(d->f, p, x->url, x->id) : NULL);
+    TRY(p != NULL ? place_need_history(d->f, d->router, p, x->name) : NULL);
     ddl_delete(d, archive_key(d, x->name));
     hold_release(d, x->id);
     archive_expect(d, arena_printf(d->a, "archive \"%s\" was dropped", x->name));
