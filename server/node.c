@@ -232,6 +232,17 @@ static bool has_agreed_time(struct node *n)
     return cluster_clock_get(n->loop, &news);
 }
 
+static void watch_time(struct node *n, bool is_missing, uint64_t *io_tell_ns)
+{
+    uint64_t now_ns = loop_clock_ns(n->loop);
+    bool is_late = is_missing && now_ns >= *io_tell_ns;
+    if (is_late && !n->awaits_time) {
+        quorum_tell_of_wait(n);
+    }
+    n->awaits_time = is_late;
+    *io_tell_ns = is_missing ? *io_tell_ns : now_ns + ms_to_ns(TIME_TELL_MS);
+}
+
 static void heartbeat_fiber(struct fiber *f, void *arg)
 {
     struct node *n = arg;
@@ -305,21 +316,20 @@ static void heartbeat_fiber(struct fiber *f, void *arg)
         health_tell(n);
         /* A node serves once it has the time of a majority, and not only that of the leader. */
         bool awaits_time = !is_gone && !has_agreed_time(n);
-        bool is_late = loop_clock_ns(n->loop) >= tell_ns;
         if (!awaits_time) {
             gate_open(&n->heartbeat_tried);
-        } else if (is_late && !n->awaits_time) {
-            quorum_tell_of_wait(n);
         }
-        n->awaits_time = awaits_time && is_late;
+        awaits_time |=
+            r != NULL && r->time != NULL && r->time->offset_us == 0; /* The leader has none. */
+        watch_time(n, awaits_time, &tell_ns);
         quorum_watch(n);
         rejoin_watch_log(n);
         store_folders_watch(n->config->data_dir, &folders);
         node_stores_share_cache(n);
         log_sweep_consider(n);
         arena_destroy(a);
-        if (status_consume(awaits_time && !is_late ? fiber_sleep(f, ms_to_ns(TIME_LOOK_MS))
-                                                   : await_heartbeat(f, n))) {
+        if (status_consume(awaits_time && !n->awaits_time ? fiber_sleep(f, ms_to_ns(TIME_LOOK_MS))
+                                                          : await_heartbeat(f, n))) {
             break;
         }
     }

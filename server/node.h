@@ -78,7 +78,7 @@ struct node {
     bool is_gone;      /* removed from the cluster: the starter is woken */
     bool is_up;        /* all parts have started */
     bool has_caught_up; /* its replicas have, at some time since the start */
-    bool awaits_time;   /* Its start has waited for some seconds until the clocks agree. */
+    bool awaits_time;   /* It has waited for some seconds until the clocks agree. */
     uint64_t unheard_ms; /* for which it has run since the last answer to a heartbeat */
     struct timer health_timer;
     const char *not_ready; /* why, as /ready says it; or NULL */

@@ -167,11 +167,11 @@ static struct status *diagnose(struct node *n, int *out_missing)
 static struct status *why_no_time(const struct node *n)
 {
     SCOPED_ARENA(a);
-    return status_hint(status_new(UNAVAILABLE,
-                                  "this node is starting and waits until a majority of the nodes' "
-                                  "clocks agree. Its own shows %s",
-                                  time_text(a, loop_host_wall_us(n->loop) / 1000)),
-                       "Correct the clock that is wrong, or start the nodes that are down.");
+    return status_hint(
+        status_new(UNAVAILABLE,
+                   "this node waits until a majority of the nodes' clocks agree. Its own shows %s",
+                   time_text(a, loop_host_wall_us(n->loop) / 1000)),
+        "Correct the clock that is wrong, or start the nodes that are down.");
 }
 
 void quorum_tell_of_wait(const struct node *n)

@@ -11,7 +11,7 @@
 
 #include "node.h"
 
-/* Says in the log and on the standard error that the start waits for the time. */
+/* Says in the log and on the standard error that the node waits for the time. */
 void quorum_tell_of_wait(const struct node *n);
 /* Called after each heartbeat, answered or not. It updates the metrics and the log. */
 void quorum_watch(struct node *n);

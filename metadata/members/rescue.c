@@ -261,6 +261,10 @@ static struct status *rescue_group(struct fiber *f, struct group_host *h,
                                   node->node_id),
                            "Start it as usual.");
     }
+    /* A salvage needs no such check, because its cluster has no archives. */
+    TRY(force->amend == NULL
+            ? timekeeper_check_clock(fsm, written_at(fsm), loop_wall_ms(node->loop))
+            : NULL);
     make_entry(fsm, own, (uint32_t)count, loop_wall_ms(node->loop), force, &entry);
     return group_force(f, h, META_GROUP_ID, own.replica_id, buf_slice(&entry));
 }

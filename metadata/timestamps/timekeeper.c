@@ -179,6 +179,7 @@ static struct status *take_step(struct fiber *f, struct meta_server *s, int64_t 
 static void finish_start(struct meta_server *s)
 {
     s->time.is_started = true;
+    s->time.has_handed_over = false;
     meta_oracle_open(s);
 }
 
@@ -190,6 +191,15 @@ static bool has_continuous_clock(struct meta_server *s)
            last_step == clock_log_last(log_in(&s->fsm.map)).to;
 }
 
+/* One machine's clocks may jump together, so they bridge no more than a start does. */
+static bool has_fresh_agreement(struct meta_server *s)
+{
+    uint64_t last_step = 0;
+    int64_t gap_ms = cluster_clock_timestamp_ms(s->loop) -
+                     cluster_clock_witnessed_timestamp_ms(s->loop, &last_step);
+    return has_continuous_clock(s) && gap_ms * MS_US <= RESTART_US;
+}
+
 static int64_t first_offset_us(struct meta_server *s)
 {
     struct clock_news heard;
@@ -198,15 +208,15 @@ static int64_t first_offset_us(struct meta_server *s)
     return monotonic_us(s) + offset_us < TIME_MAX_US ? offset_us : s->time.offset_us;
 }
 
-static bool follows_earlier_release(const struct meta_server *s)
+static bool follows_earlier_release(const struct meta_fsm *fsm)
 {
-    return s->fsm.tso_limit != timekeeper_limit(s->fsm.tso_limit);
+    return fsm->tso_limit != timekeeper_limit(fsm->tso_limit);
 }
 
 /* An earlier release ignores the lead, so its timestamps may have stood still. */
 static bool has_unknown_past(struct meta_server *s, int64_t change_us)
 {
-    return follows_earlier_release(s) && (change_us < -RESTART_US || lead_us(s) != 0);
+    return follows_earlier_release(&s->fsm) && (change_us < -RESTART_US || lead_us(s) != 0);
 }
 
 static void continue_at(struct meta_server *s, int64_t offset_us)
@@ -217,12 +227,12 @@ static void continue_at(struct meta_server *s, int64_t offset_us)
 
 void timekeeper_lead(struct meta_server *s)
 {
-    s->time = (struct timekeeper){};
+    s->time = (struct timekeeper){.has_handed_over = s->time.has_handed_over};
     resume(s);
     int64_t offset_us = first_offset_us(s), change_us = offset_us - s->time.offset_us;
     bool is_continuous = has_continuous_clock(s), is_new = s->tso.last == 0;
-    if (!is_new &&
-        (has_unknown_past(s, change_us) || (llabs(change_us) > RESTART_US && !is_continuous))) {
+    if (!is_new && (has_unknown_past(s, change_us) ||
+                    (llabs(change_us) > RESTART_US && !has_fresh_agreement(s)))) {
         return;
     }
     continue_at(s, offset_us);
@@ -256,6 +266,28 @@ static struct status *start_by_votes(struct fiber *f, struct meta_server *s, int
     return nullptr;
 }
 
+/* The witnessed time at a timestamp of the last period, as far as the log alone tells. */
+static int64_t logged_witnessed_ms(struct slice log, uint64_t ts)
+{
+    struct clock_doubt doubt = clock_log_doubt(log);
+    ts = max_u64(ts, clock_log_last(log).to);
+    return clock_log_time(log, ts) - (ts < doubt.settles_at ? doubt.ms : 0);
+}
+
+struct status *timekeeper_check_clock(const struct meta_fsm *fsm, uint64_t last_known,
+                                      int64_t wall_ms)
+{
+    int64_t least_ms = logged_witnessed_ms(log_in(&fsm->map), last_known);
+    if (wall_ms >= least_ms - (RESTART_US / MS_US) || follows_earlier_release(fsm)) {
+        return nullptr;
+    }
+    SCOPED_ARENA(a);
+    return status_hint(
+        status_new(INVALID, "this machine's clock shows %s, but the cluster's time has reached %s",
+                   time_text(a, wall_ms), time_text(a, least_ms)),
+        "Set the clock to that time or later, and repeat the command. Nothing has changed.");
+}
+
 /* The survivor's clock is the only one left. W2 and W3 hold for it as for a majority. */
 void timekeeper_rescue(struct meta_batch *b, uint64_t last_known, int64_t wall_ms)
 {
@@ -266,7 +298,7 @@ void timekeeper_rescue(struct meta_batch *b, uint64_t last_known, int64_t wall_m
                               .kind = STEP_OVER_SILENCE};
     bool is_in_doubt = step.from < was.settles_at;
     int64_t known_ms = clock_log_time(old, step.from);
-    int64_t witnessed_ms = known_ms - (is_in_doubt ? was.ms : 0);
+    int64_t witnessed_ms = logged_witnessed_ms(old, last_known);
     wall_ms = wall_ms < TIME_MAX_US / MS_US ? wall_ms : known_ms;
     wall_ms = wall_ms > witnessed_ms ? wall_ms : witnessed_ms;
     uint64_t present = tso_of_wall(wall_ms + clock_log_last(old).lead_ms);
@@ -401,6 +433,14 @@ static void slew(struct meta_server *s, int64_t change_us, int64_t passed_us)
     set_offset(s, s->time.offset_us + change_us);
 }
 
+/* Another voter may still have the time. */
+static struct status *hand_over(struct fiber *f, struct meta_server *s)
+{
+    bool has_tried = s->time.has_handed_over;
+    s->time.has_handed_over = true;
+    return has_tried ? nullptr : group_transfer(f, s->group, 0);
+}
+
 struct status *timekeeper_look(struct fiber *f, struct meta_server *s)
 {
     struct timekeeper *t = &s->time;
@@ -412,7 +452,7 @@ struct status *timekeeper_look(struct fiber *f, struct meta_server *s)
         return nullptr;
     }
     if (!t->is_started) {
-        return m.is_split ? nullptr : start_by_votes(f, s, m.offset_us);
+        return m.is_split ? hand_over(f, s) : start_by_votes(f, s, m.offset_us);
     }
     t->looked_ns = now_ns;
     uint64_t now_ts = ts_of(time_us(s) + lead_us(s));
@@ -459,7 +499,7 @@ Sherd__V1__ClusterTime *timekeeper_tell(struct meta_server *s, struct arena *a)
     sherd__v1__cluster_time__init(out);
     out->term = s->term;
     out->leader_us = monotonic_us(s);
-    out->offset_us = t->offset_us;
+    out->offset_us = t->is_started ? t->offset_us : 0;
     out->lead_us = s->tso.offset_us - t->offset_us;
     out->last_step = clock_log_last(log_in(&s->fsm.map)).to;
     out->doubt_us = (doubt.ms * MS_US) + (t->behind_since != 0 ? t->behind_us : 0);

@@ -34,6 +34,7 @@ struct timekeeper {
     uint64_t racing_ns; /* when the wall clocks last confirmed that */
     bool is_started;    /* Until then the oracle opens no window. */
     bool is_stepping;
+    bool has_handed_over; /* since it was last started; it outlasts a term */
 };
 
 struct
@@ -62,6 +63,9 @@ Sherd__V1__ClusterTime *timekeeper_tell(struct meta_server *s, struct arena *a);
 /* The newest timestamp that has been handed out and is surely so old, or 0. */
 uint64_t timekeeper_aged(struct meta_server *s, uint64_t age_ms);
 int64_t timekeeper_time_ms(const struct meta_fsm *fsm, uint64_t ts);
+/* Refuses a clock that is behind the cluster. A rescue would give new commits the times of lost ones. */
+struct status *timekeeper_check_clock(const struct meta_fsm *fsm, uint64_t last_known,
+                                      int64_t wall_ms) STATUS_MUST_CHECK;
 /* Moves the oracle's limit beyond all timestamps that a lost majority may have handed out. */
 void timekeeper_rescue(struct meta_batch *b, uint64_t last_known, int64_t wall_ms);
 

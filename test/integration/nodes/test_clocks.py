@@ -109,6 +109,22 @@ def the_leaders_clocks_run_fast(stack):
     expect(s.left()[0] == 101 and ahead_s(s.db) < 15, f"{s.left()[0]} rows are left, and the time is {ahead_s(s.db)} s ahead")
 
 
+def both_clocks_of_a_new_leader_have_jumped(stack):
+    """Its timers fire at once, so it usually wins the election."""
+    n = stack.enter_context(Servers(3, start=False))
+    for server in n.values():
+        give_clock(server, kind="ALL_CLOCKS")
+    n.start(*n)
+    leader = int(re.search(r"metadata leader: node (\d)", n.sherd("status")[1])[1])
+    wrong, right = (number for number in n if number != leader)
+    n.kill(leader)
+    set_clock(n[wrong], WEEK)
+    await_that(lambda: query(n.connect(right), "SET statement_timeout = '2s'; SELECT sherd_snapshot()"), "there are timestamps",
+               PATIENCE_S, tolerate=psycopg2.Error)
+    seconds = query(n.connect(right), "SELECT (sherd_snapshot() >> 20) / 1000")[0][0] - time.time()
+    expect(seconds < 20, f"the timestamps are {seconds} s ahead")
+
+
 def one_clock_is_wrong_at_a_start(stack):
     """The time may resume from the end of the last window of timestamps, which is some seconds ahead."""
     n = stack.enter_context(Servers(3, start=False))
@@ -217,18 +233,18 @@ def a_cluster_is_put_back_behind_its_archive(stack):
     shutil.copytree(server.data, f"{server.dir}/copy", ignore=shutil.ignore_patterns("ballast"))
     s.n.start(1)
     s.db = s.n.connect()
-    s.set_clocks(WEEK)
-    await_time(s.db, WEEK)
     query(s.db, "BACKUP a")
     server.stop()
-    s.set_clocks(0)
     shutil.rmtree(server.data)
     os.rename(f"{server.dir}/copy", server.data)
+    s.set_clocks(30)  # Two starts within one window of timestamps would give their jobs the same id.
     s.n.start(1)
     s.db = s.n.connect()
-    for sql in "BACKUP a", "BACKUP a FULL":
-        expect_text(s.refusal(sql), "uses for other transactions", "at another location")
-    s.await_status("uses for other transactions", 1)
+    for sql in "BACKUP a", "BACKUP a FULL", "DROP ARCHIVE a WITH FILES":
+        expect_text(s.refusal(sql), "has not written", "at another location")
+    s.await_status("has not written", 1)
+    query(s.db, "DROP ARCHIVE a")
+    query(s.db, f"CREATE ARCHIVE a TO 'file://{server.dir}/new'")
 
 
 def a_salvage_takes_no_time_from_its_clock(stack):
@@ -249,6 +265,30 @@ def a_salvage_takes_no_time_from_its_clock(stack):
         if time_s != 0:
             await_that(lambda: "nothing expires by that time" in s.n.sherd("status")[1], "the doubt stays", PATIENCE_S, interval=0.3)
         expect(s.left()[:2] == (100, 1), s.left())
+
+
+def a_rescue_by_a_wrong_clock(stack):
+    s = Site(stack, 3)
+    server = s.n[1]
+    s.n.await_equal()
+    s.n.kill(*s.n)
+
+    def rescue(seconds):
+        set_clock(server, seconds)
+        return subprocess.run([server.binary, "--config", server.config(), "--rescue-metadata"], env=server.environment, check=False,
+                              capture_output=True, text=True)
+    expect_text(rescue(-WEEK).stderr, "the cluster's time has reached", "Set the clock")
+    expect(rescue(WEEK).returncode == 0, "the rescue has failed")
+    server.spawn()
+    await_that(lambda: s.n.sherd("status")[1].count("down") > 1, "the others count as down", PATIENCE_S, interval=0.3)
+    code, said = s.n.sherd("rescue --lost 2,3 --cluster one --accept-loss")
+    expect(code == 0, said)
+    set_clock(server, 0)
+    s.db = s.n.connect()
+    await_time(s.db, 0)
+    s.kept = (*s.kept[:3], "lost")  # A rescue ends all slots.
+    s.expect_all_kept()
+    expect_text(s.refusal(re.search("RESTORE DATABASE .*;", said)[0]), "ambiguous", "last backup before the rescue")
 
 
 def a_location_has_another_archive(stack):
@@ -295,5 +335,6 @@ if __name__ == "__main__":
     CASES = (the_leaders_clock_is_ahead, all_clocks_jump_and_are_corrected, a_start_comes_a_week_later, a_jump_that_lasts_needs_no_operator,
              two_clocks_differ_at_a_start, all_clocks_are_set_back, the_leaders_clocks_run_fast, one_clock_is_wrong_at_a_start,
              a_machine_wakes_a_week_later, a_cluster_is_put_back_behind_its_archive,
-             a_salvage_takes_no_time_from_its_clock, a_location_has_another_archive)
+             a_salvage_takes_no_time_from_its_clock, a_location_has_another_archive, both_clocks_of_a_new_leader_have_jumped,
+             a_rescue_by_a_wrong_clock)
     sys.exit(run_cases([(c.__name__, lambda c=c: run(c)) for c in CASES if c.__name__ in sys.argv or len(sys.argv) == 1]))
