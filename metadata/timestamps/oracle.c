@@ -48,7 +48,7 @@ static void tso_extend_done(struct group_proposal *p, struct status *st)
 
 static void tso_extend(struct meta_server *s, uint64_t count)
 {
-    if (s->tso_in_flight || !s->is_leading || !s->time.is_started) {
+    if (s->tso_in_flight || !s->is_leading || !timekeeper_has_time(s)) {
         return;
     }
     struct meta_batch b;

@@ -228,6 +228,7 @@ static void continue_at(struct meta_server *s, int64_t offset_us)
 void timekeeper_lead(struct meta_server *s)
 {
     s->time = (struct timekeeper){.has_handed_over = s->time.has_handed_over};
+    s->time.awake_ns = cluster_clock_witnessed_us(s->loop) != 0 ? loop_clock_ns(s->loop) : 0;
     resume(s);
     int64_t offset_us = first_offset_us(s), change_us = offset_us - s->time.offset_us;
     bool is_continuous = has_continuous_clock(s), is_new = s->tso.last == 0;
@@ -242,6 +243,22 @@ void timekeeper_lead(struct meta_server *s)
         : is_new      ? 0
                       : s->time.witnessed_ts;
     finish_start(s);
+}
+
+/* The node's own heartbeat comes every second, so such a gap means that its clocks have jumped, or it has slept. */
+bool timekeeper_has_time(struct meta_server *s)
+{
+    struct timekeeper *t = &s->time;
+    if (t->is_started && !t->is_stepping && t->awake_ns != 0 &&
+        (int64_t)(loop_clock_ns(s->loop) - t->awake_ns) / 1000 > RESTART_US) {
+        t->is_started = false;
+        t->agreed_ns = 0;
+        resume(s);
+        for (size_t i = 0; i < s->seen_count; i++) {
+            s->seen[i].vote.state = VOTE_NONE;
+        }
+    }
+    return t->is_started;
 }
 
 /* For a leader whose own clock is far from the last timestamp. The offset is that of a majority. */
@@ -322,6 +339,8 @@ void timekeeper_take(struct meta_server *s, struct meta_node_seen *seen,
 {
     struct clock_vote *v = &seen->vote;
     int64_t now_us = monotonic_us(s);
+    (void)timekeeper_has_time(s);
+    s->time.awake_ns = loop_clock_ns(s->loop);
     if (reading == nullptr) { /* It is a node of an earlier release. */
         v->state = VOTE_ABSTAINS;
         return;

@@ -28,6 +28,7 @@ struct timekeeper {
     uint64_t witnessed_ts; /* the timestamp of the last agreement */
     uint64_t agreed_ns;    /* its monotonic time; 0: this leader has had none */
     uint64_t looked_ns;
+    uint64_t awake_ns;     /* the monotonic time of the last heartbeat; or 0 */
     uint64_t behind_since; /* the timestamp since which the majority is held off by W3; or 0 */
     int64_t behind_us;     /* by how much */
     uint64_t gained_ns; /* when the monotonic clock last seemed to gain on that of another node */
@@ -53,6 +54,8 @@ static inline uint64_t timekeeper_limit(uint64_t least)
 /* In the turn in which the server becomes the leader. It is started at once unless that takes a step,
  * which needs the votes of a majority. */
 void timekeeper_lead(struct meta_server *s);
+/* Whether the oracle may open a window. After a jump of the monotonic clock, the votes must come anew. */
+bool timekeeper_has_time(struct meta_server *s);
 
 void timekeeper_take(struct meta_server *s, struct meta_node_seen *seen,
                      const Sherd__V1__ClockReading *reading);

@@ -110,7 +110,7 @@ def the_leaders_clocks_run_fast(stack):
 
 
 def both_clocks_of_a_new_leader_have_jumped(stack):
-    """Its timers fire at once, so it usually wins the election."""
+    """They jump just before or just after its election."""
     n = stack.enter_context(Servers(3, start=False))
     for server in n.values():
         give_clock(server, kind="ALL_CLOCKS")
