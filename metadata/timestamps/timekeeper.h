@@ -61,6 +61,7 @@ void timekeeper_take(struct meta_server *s, struct meta_node_seen *seen,
                      const Sherd__V1__ClockReading *reading);
 /* Compares the time with the votes, and may log a step. */
 struct status *timekeeper_look(struct fiber *f, struct meta_server *s) STATUS_MUST_CHECK;
+/* The offset is 0 while this leader has no time. */
 Sherd__V1__ClusterTime *timekeeper_tell(struct meta_server *s, struct arena *a);
 
 /* The newest timestamp that has been handed out and is surely so old, or 0. */
