@@ -28,6 +28,8 @@ sherd:
     sherd_postgres_version: 15             # what clients see: 15, 17 or 18
     # The password of the superuser sherd. Keep it encrypted: ansible-vault encrypt_string --name sherd_password
     sherd_password: "{{ lookup('ansible.builtin.env', 'SHERD_PASSWORD') }}"
+    # The folder that "sherd cert create-ca" and "sherd cert create-client sherd" have filled.
+    sherd_certs: "{{ lookup('ansible.builtin.env', 'HOME') }}/sherd-certs"
     # The bearer token that Prometheus must send. If it is empty, /metrics asks for none.
     sherd_metrics_token: "{{ lookup('ansible.builtin.env', 'SHERD_METRICS_TOKEN') }}"
     # Who may reach the SQL port, and who administration, metrics and the gRPC clients' port, beside the nodes.

@@ -167,7 +167,7 @@ tls:
   # Certificate revocation lists in PEM or DER form (docs/operating/security.md). SIGHUP reads the file again.
   crl_file:
 
-# true lets a new node listen beyond loopback without certificates. Anyone who reaches its ports has full access.
+# true lets the node listen beyond loopback without certificates. Anyone who reaches its ports has full access.
 insecure: false
 
 backup:

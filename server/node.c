@@ -630,7 +630,7 @@ static struct status *start_listening(struct node *n)
               grpc_front_create_secure(n->loop, c->listen, c->grpc_port, c->tls, &n->front)));
     sockets_mark_port(grpc_front_port(n->front), PORT_GRPC);
     sockets_mark_port(c->raft_port, PORT_RAFT);
-    TRY(security_start(n));
+    security_start(n);
     n->process = loop_random(n->loop) | 1;
     formation_serve(n->front, &n->identity, c, &n->meta, n->process, rejoin_is_due(n));
     copies_serve(n);

@@ -2,36 +2,20 @@
 #include "security.h"
 
 #include "api/pb.h"
-#include "base/disk/failed_read.h"
-#include "base/files/shortage.h"
 #include "base/log.h"
 #include "base/loop/host_clock.h"
-#include "base/mem.h"
-#include "base/scoped.h"
 #include "base/tls/revocation.h"
 #include "console/console.h"
 #include "quorum.h"
 #include "witness.h"
 
-#include <errno.h>
-#include <fcntl.h>
 #include <string.h>
-#include <unistd.h>
 
-#define MARK "secured" /* an empty file in the data directory: the node has run with certificates */
 #define ENDS_SOON_S (INT64_C(30) * 86400)
-
-/* A lookup that fails must not excuse the node. */
-static bool has_run_without_certificates(const struct config *c)
-{
-    SCOPED_ARENA(a);
-    return access(arena_printf(a, "%s/identity", c->data_dir), F_OK) == 0 &&
-           !disk_may_exist(arena_printf(a, "%s/" MARK, c->data_dir));
-}
 
 struct status *security_check_start(const struct config *c)
 {
-    if (!config_is_exposed(c) || c->insecure || has_run_without_certificates(c)) {
+    if (!config_is_exposed(c) || c->insecure) {
         return NULL;
     }
     return status_hint(
@@ -166,18 +150,8 @@ static struct status *guard(struct fiber *f, const struct rpc_context *caller, c
         "Present the certificate of role sherd, or ask another node.");
 }
 
-struct status *security_start(struct node *n)
+void security_start(struct node *n)
 {
     grpc_front_guard(n->front, guard, witness_call, n);
     security_reloaded(n);
-    if (n->config->tls == NULL) {
-        return NULL;
-    }
-    char *path = mem_printf("%s/" MARK, n->config->data_dir);
-    int fd = shortage_open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
-    struct status *st = fd < 0 || close(fd) != 0
-                            ? status_new(IO, "cannot write \"%s\": %s", path, strerror(errno))
-                            : NULL;
-    mem_free(path);
-    return st;
 }

@@ -4,11 +4,10 @@
 
 #include "node.h"
 
-/* Before the data directory is made: beyond loopback it needs certificates or "insecure: true",
- * unless it is there and has never had any. */
+/* Refuses to listen beyond loopback without certificates or "insecure: true". */
 struct status *security_check_start(const struct config *c) STATUS_MUST_CHECK;
 /* Once the front is made: guards its administration. */
-struct status *security_start(struct node *n) STATUS_MUST_CHECK;
+void security_start(struct node *n);
 /* Certificates may be new. */
 void security_reloaded(struct node *n);
 /* Within 30 days, or has ended. */

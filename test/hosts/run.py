@@ -163,7 +163,8 @@ class Life:
     def __init__(self, directory):
         self.hosts = Hosts(directory)
         self.log = os.path.join(self.hosts.dir, "log")
-        self.variables = {"sherd_password": PASSWORD, "sherd_build_dir": BIN, "sherd_package_dir": f"{BIN}/../packages"}
+        self.variables = {"sherd_password": PASSWORD, "sherd_insecure": True, "sherd_build_dir": BIN,
+                          "sherd_package_dir": f"{BIN}/../packages"}
         if self.hosts.hosts:  # kept by an earlier run
             with open(os.path.join(self.hosts.dir, "inventory.json")) as f:
                 self.variables = json.load(f)["sherd"]["vars"]
@@ -570,7 +571,7 @@ class Care(Life):
         shutil.rmtree(certs, ignore_errors=True)
         for what in (["create-ca"], ["create-client", "sherd"]):
             run(SHERD, "cert", *what, "--dir", certs)
-        self.variables.update(sherd_certs=certs, sherd_uid=self.UID)
+        self.variables.update(sherd_certs=certs, sherd_insecure=False, sherd_uid=self.UID)
         return certs
 
     def deploy_with_certificates(self):

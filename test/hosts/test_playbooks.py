@@ -97,7 +97,7 @@ class Rendered:
                 os.mkdir(f"{self.dir}/{host}")
                 self.write(f"{host}/password", "secret\n", 0o640)
                 variables.update(sherd_password="secret", sherd_config_dir=f"{self.dir}/{host}", sherd_bin_dir=os.path.abspath(BIN),
-                                 sherd_data_dir=f"{self.dir}/data", sherd_log_dir=f"{self.dir}/log")
+                                 sherd_data_dir=f"{self.dir}/data", sherd_log_dir=f"{self.dir}/log", sherd_insecure=True)
         self.write("inventory.json", json.dumps(inventory))
         self.write("render.yaml", RENDER)
         r = ansible("-i", f"{self.dir}/inventory.json", "-e", f"templates={ROLE}/templates/", f"{self.dir}/render.yaml")
@@ -156,14 +156,16 @@ def run_tasks(folder, name, inventory, *arguments):
     return ansible("-i", hosts.name, play.name, *arguments)
 
 
-def parsed_secrets_are_refused():
+def unsafe_inventories_are_refused():
     common = {"sherd_password": "secret", "sherd_tarball": "a.tar.gz", "jwks": '{"n":"a\\/b"}',
               "ansible_facts": {"distribution": "Debian", "distribution_version": "12"}}
-    hosts = {f"db{i}": {"sherd_node": i, "sherd_files": [{"dest": "/a", "content": content}, {"dest": "/b", "src": "b"}]}
+    hosts = {f"db{i}": {"sherd_node": i, "sherd_certs": "/c", "sherd_files": [{"dest": "/a", "content": content}, {"dest": "/b", "src": "b"}]}
              for i, content in enumerate(("{{ jwks | string }}", "{{ jwks }}", 0o123), 1)}
+    hosts.update(db4={"sherd_node": 4, "sherd_insecure": True}, db5={"sherd_node": 5})
     with tempfile.TemporaryDirectory() as d:
         r = run_tasks(d, "check", {"sherd": {"hosts": hosts}}, "-e", json.dumps(common))
-    expect(re.findall(r"^(\w+) .* failed=0", r.stdout, re.M) == ["db1"] and "has parsed" in r.stdout, r.stdout + r.stderr)
+    expect(re.findall(r"^(\w+) .* failed=0", r.stdout, re.M) == ["db1", "db4"], r.stdout + r.stderr)
+    expect_text(r.stdout, "has parsed", "Set sherd_certs")
 
 
 def the_manual_passes_check_mode():
@@ -370,7 +372,7 @@ def main():
     try:
         return run_cases([(f.__name__.replace("_", " "), f) for f in (
             playbooks_are_well_formed, every_variable_is_specified,
-            templates_are_rendered, configurations_are_taken, bad_settings_are_found, parsed_secrets_are_refused,
+            templates_are_rendered, configurations_are_taken, bad_settings_are_found, unsafe_inventories_are_refused,
             the_manual_passes_check_mode, login_rules_do_not_stop_the_health_check, a_new_cluster_gets_strict_settings,
             units_allow_what_the_server_needs, every_installation_has_certificate_authorities,
             the_unit_is_sound, the_rules_are_sound, packages_are_those_of_the_libraries, what_is_amiss_is_told,

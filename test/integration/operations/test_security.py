@@ -287,8 +287,6 @@ def wrong_certificates_and_settings():
         check(s, "without certificates", "insecure: true")
         os.mkdir(s.data)
         open(f"{s.data}/identity", "w").close()
-        check(s)
-        open(f"{s.data}/secured", "w").close()
         check(s, "without certificates")
         s.values["insecure"] = "true"
         check(s)

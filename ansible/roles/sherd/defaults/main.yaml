@@ -29,8 +29,9 @@ sherd_raft_port: "{{ sherd_settings.ports.raft | default(7434) }}"
 sherd_http_port: "{{ sherd_settings.ports.http | default(7435) }}"
 
 # The folder with the authority and client.sherd.*, as an absolute path on the machine that runs ansible.
-# Empty: no TLS, and the configuration says "insecure: true".
 sherd_certs: ""
+# true allows a cluster without sherd_certs. Whoever reaches its gRPC or Raft port can then read and change all data.
+sherd_insecure: false
 sherd_cert_names: [] # what clients call the node, beside sherd_host
 # The authority's certificate revocation list in PEM form, on the machine that runs ansible.
 sherd_crl_file: ""

@@ -21,6 +21,7 @@ argument_specs:
       sherd_raft_port: {type: int, description: Port for Raft}
       sherd_http_port: {type: int, description: Port for health and metrics}
       sherd_certs: {type: str, description: Local folder of the certificates}
+      sherd_insecure: {type: bool, description: Whether the network is trusted so that no certificates are needed}
       sherd_cert_names: {type: list, description: More names in the node's certificate}
       sherd_crl_file: {type: str, description: Local path of the certificate revocation list}
       sherd_metrics_token: {type: str, description: Bearer token for the metrics}

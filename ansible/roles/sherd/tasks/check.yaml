@@ -17,6 +17,14 @@
       Put it into the inventory with ansible-vault, or set SHERD_PASSWORD as inventory.example.yaml does.
     quiet: true
 
+- name: Check that there are certificates or a trusted network
+  ansible.builtin.assert:
+    that: sherd_certs | length > 0 or sherd_insecure | bool
+    fail_msg: >-
+      Set sherd_certs as README.md describes under TLS, or "sherd_insecure: true" if only trusted machines can reach the
+      nodes. A cluster that already runs without certificates needs the latter, because it must stop to begin using TLS.
+    quiet: true
+
 - name: Check the list of files
   ansible.builtin.assert:
     that:
