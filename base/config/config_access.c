@@ -150,51 +150,18 @@ static struct status *parse_rule(struct conf *c, struct conf_node *item, const c
                             where);
 }
 
-static bool name_includes(const char *outer, const char *inner)
-{
-    return outer == NULL || strcmp(outer, "all") == 0 || text_is_same(outer, inner);
-}
-
-static bool network_includes(const struct config_rule *outer, const struct config_rule *inner)
-{
-    return outer->bits <= inner->bits && network_covers(outer, inner->network);
-}
-
 static bool scope_includes(const struct config_rule *outer, const struct config_rule *inner)
 {
-    return name_includes(outer->database, inner->database) && network_includes(outer, inner);
-}
-
-static bool scopes_overlap(const struct config_rule *a, const struct config_rule *b)
-{
-    return (name_includes(a->database, b->database) || name_includes(b->database, a->database)) &&
-           (network_includes(a, b) || network_includes(b, a));
+    bool has_database = outer->database == NULL || strcmp(outer->database, "all") == 0 ||
+                        text_is_same(outer->database, inner->database);
+    return has_database && outer->bits <= inner->bits && network_covers(outer, inner->network);
 }
 
 bool config_rules_are_alternatives(const struct config_rule *a, const struct config_rule *b)
 {
     return a->outside != NULL && b->outside != NULL && a->user != NULL && a->user[0] == '+' &&
-           text_is_same(b->user, a->user) && (a->method == LOGIN_LDAP) != (b->method == LOGIN_LDAP);
-}
-
-/* In pg_hba.conf, a narrow rule before a wide one would keep the second method out. */
-static void warn_of_wider_alternative(const struct config *cfg, size_t index)
-{
-    const struct config_rule *first = &cfg->rules[index];
-    for (size_t i = index + 1; i < cfg->rule_count; i++) {
-        const struct config_rule *r = &cfg->rules[i];
-        if (config_rules_are_alternatives(first, r) && scopes_overlap(first, r) && !scope_includes(first, r)) {
-            LOGW("config",
-                 "rule %zu of sql.access admits \"%s\" by %s even where rule %zu names %s, unlike in "
-                 "pg_hba.conf: to prevent that, repeat rule %zu after itself with the method reject",
-                 i + 1, r->user, config_method_name(r->method), index + 1,
-                 config_method_name(first->method), index + 1);
-        }
-        if ((r->outside == NULL || config_rules_are_alternatives(first, r)) &&
-            name_includes(r->user, first->user) && scope_includes(r, first)) {
-            return;
-        }
-    }
+           text_is_same(b->user, a->user) &&
+           (a->method == LOGIN_LDAP) != (b->method == LOGIN_LDAP) && scope_includes(a, b);
 }
 
 struct status *config_rules_parse(struct conf *c, struct conf_node *list, const char *where,
@@ -205,7 +172,6 @@ struct status *config_rules_parse(struct conf *c, struct conf_node *list, const 
     for (size_t i = 0; i < cfg->rule_count; i++) {
         warn_of_hba_syntax(i + 1, &cfg->rules[i], "user", cfg->rules[i].user);
         warn_of_hba_syntax(i + 1, &cfg->rules[i], "database", cfg->rules[i].database);
-        warn_of_wider_alternative(cfg, i);
     }
     return NULL;
 }

@@ -393,8 +393,9 @@ static enum progress progress_of(const struct admission *attempt, enum rule_fit 
 
 static bool has_alternative(const struct admission *x, const struct admission_rule *r)
 {
-    for (size_t i = 0; i < x->rule_count; i++) {
-        if (config_rules_are_alternatives(&r->rule, &x->rules[i].rule)) {
+    for (const struct admission_rule *other = x->rules; other < x->rules + x->rule_count; other++) {
+        if (other < r ? config_rules_are_alternatives(&other->rule, &r->rule)
+                      : config_rules_are_alternatives(&r->rule, &other->rule)) {
             return true;
         }
     }
@@ -406,8 +407,9 @@ static bool has_alternative(const struct admission *x, const struct admission_ru
 static bool withholds_token(const struct admission *x, const struct config_rule *rule)
 {
     bool tells_apart = rule_group_role(rule) != NULL && rule->outside->group_count > 0;
+    bool is_valid_token = x->is_verified && x->decisive->rule.method != LOGIN_LDAP;
     return rule->method == LOGIN_LDAP &&
-           (x->is_token || (tells_apart && looks_like_token(x->secret)));
+           (x->is_token || is_valid_token || (tells_apart && looks_like_token(x->secret)));
 }
 
 struct status *admission_decide(struct fiber *f, struct admission *x)

@@ -150,8 +150,8 @@ void config_each(const struct config *c, void (*fn)(void *ctx, const char *key, 
                  void *ctx);
 
 bool config_rule_covers(const struct config_rule *r, const char *host);
-/* Rules for the same "+role" of which one takes passwords and the other tokens. Neither hides the
- * other, since the secret tells which is meant. */
+/* Whether the secret chooses between `a` and the later rule `b`: they are for the same "+role", one
+ * takes passwords and the other tokens, and `a` would otherwise hide all of `b`. */
 bool config_rules_are_alternatives(const struct config_rule *a, const struct config_rule *b);
 /* It listens beyond loopback without TLS. */
 bool config_is_exposed(const struct config *c);

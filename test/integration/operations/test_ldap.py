@@ -350,6 +350,17 @@ def passwords_and_tokens_for_one_role(s, db):
                 console.token = console.call("login", user=user, password=secret)["token"]
                 console.call("viewer")
             same(s.directory.log().count("err=49"), refused)
+        for narrow in {"database": "sherd"}, {"network": "127.0.0.1"}:  # A wider rule adds no method to a narrow one before it.
+            s.access({**by_token, **narrow}, by_password)
+            fails(WRONG, s.login, user)
+            s.login(user, password=token)
+            s.access({**by_password, **narrow}, by_token)
+            fails(WRONG, s.login, user, password=token)
+        s.access(by_password, {**by_token, **narrow})
+        s.login(user, password=token)
+        s.access({**by_token, **narrow}, {**s.simple, "user": "+staff"})
+        fails("no group makes", s.login, CROWD[3], password=key.sign(issuer.claims(CROWD[3], groups=[])))
+        same(s.directory.log().count("err=49"), refused)
         s.access(by_password, by_token, {"method": "scram"})
         query(s.login(CROWD[5]), "ALTER ROLE CURRENT_USER PASSWORD 'his own'")
         fails("no group makes", s.login, CROWD[5], password=key.sign(issuer.claims(CROWD[5], groups=[])))

@@ -438,20 +438,10 @@ def token_for_metrics():
         expect(s.stop() == 0, s.text())
 
 
-def wider_alternative_warns():
-    tokens = "{user: +staff, database: pay, method: jwt, issuer: 'https://127.0.0.1:1', audience: a}"
-    passwords = "{user: +staff, method: ldap, url: 'ldaps://127.0.0.1:1', prefix: 'uid=', suffix: ',dc=a'}"
-    with Server() as s:
-        for rules, warns in (([tokens, passwords], True), ([passwords, tokens], False),
-                             ([tokens, "{user: +staff, database: pay, method: reject}", passwords], False)):
-            s.values["sql.access"] = f"[{', '.join(rules)}]"
-            expect(('admits "+staff"' in check_config(s, 0)) == warns, rules)
-
-
 if __name__ == "__main__":
     with Secure(3) as secure:
         sys.exit(run_cases([*((f.__name__, lambda f=f: f(secure)) for f in (
             every_port, direct_tls, nodes_are_who_they_say, passwords_and_certificates, rights_hold_on_all_nodes_at_once,
             a_new_authority_without_a_restart, nodes_with_a_list_reach_each_other, a_node_joins, a_revoked_node_loses_its_links)),
             *((f.__name__, f) for f in (wrong_certificates_and_settings, rules_and_the_port_of_the_sdk, revoked_certificates,
-                                        token_for_metrics, wider_alternative_warns))]))
+                                        token_for_metrics))]))
