@@ -339,7 +339,6 @@ static void list_wanted_groups(const struct admission *x, struct outside_request
         }
         for (size_t k = 0; k < o->superuser_group_count; k++) {
             name_list_add(x->arena, &q->wanted_groups, o->superuser_groups[k]);
-            name_list_add(x->arena, &q->superuser_groups, o->superuser_groups[k]);
         }
     }
 }

@@ -21,9 +21,6 @@ void account_init(struct account *q, const struct outside_request *request, uint
     for (size_t i = 0; i < request->wanted_groups.count; i++) {
         buf_put_cstr(&q->wanted_groups, request->wanted_groups.v[i]);
     }
-    for (size_t i = 0; i < request->superuser_groups.count; i++) {
-        buf_put_cstr(&q->superuser_groups, request->superuser_groups.v[i]);
-    }
 }
 
 void account_deinit(struct account *q)
@@ -33,7 +30,6 @@ void account_deinit(struct account *q)
     mem_free(q->user);
     mem_free(q->dn);
     buf_deinit(&q->wanted_groups);
-    buf_deinit(&q->superuser_groups);
     buf_deinit(&q->subject);
     buf_deinit(&q->aliases);
     buf_deinit(&q->groups);
@@ -261,8 +257,8 @@ static struct status *search_memberships(struct directory_link *link, const stru
     return search_groups(link, q->rule, &named, out);
 }
 
-/* A name in superuser_groups means the group of that name directly below group_base_dn, or else the
- * only one in the subtree. `own` has the user's groups. */
+/* A name in a rule means the group of that name directly below group_base_dn, or else the only one
+ * in the subtree. `own` has the user's groups. */
 static struct status *check_namesakes(struct directory_link *link, struct account *q,
                                       const struct buf *own, const char *name)
 {
@@ -315,7 +311,7 @@ static struct status *find_groups(struct directory_link *link, struct account *q
                           "no group that was found below \"%s\" shows the attribute \"%s\"",
                           q->rule->group_base_dn, q->rule->group_attribute);
     }
-    for (const char *group = NULL; next_text(&q->superuser_groups, &group);) {
+    for (const char *group = NULL; next_text(&q->wanted_groups, &group);) {
         TRY(check_namesakes(link, q, &found, group));
     }
     return NULL;

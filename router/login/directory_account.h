@@ -11,7 +11,7 @@
 struct account { /* Each buffer is a list of texts that end with a NUL. */
     struct config_outside *rule;
     char *user, *password; /* Without a user, the question is only whether the server works. */
-    struct buf wanted_groups, superuser_groups;
+    struct buf wanted_groups;
     uint64_t deadline_ms; /* of the whole login; a server that accepts a bind may use all of it */
 
     /* the answer, as in struct outside_identity */

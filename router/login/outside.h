@@ -35,8 +35,8 @@ struct outside_request {
     struct router *router;
     struct config_outside *rule; /* borrowed: work that may outlast the call takes a reference */
     const char *user;
-    struct slice secret;                              /* not empty, and without a zero byte */
-    struct name_list wanted_groups, superuser_groups; /* of all rules that share the answer */
+    struct slice secret;            /* not empty, and without a zero byte */
+    struct name_list wanted_groups; /* of all rules that share the answer */
     bool is_from_sign_in; /* The node has fetched the token itself, so it may be an ID token. */
 };
 
@@ -50,7 +50,7 @@ struct outside_identity { /* in the arena */
 
     /* from a directory */
     struct name_list aliases;   /* the names under which the search finds this entry */
-    struct name_list namesakes; /* superuser_groups whose name also belongs to another group */
+    struct name_list namesakes; /* wanted groups whose name also belongs to another group */
 
     /* from a token */
     int64_t issued_at, expires_at; /* in Unix time; 0 if unknown */

@@ -224,7 +224,9 @@ struct role_plan role_plan_make(struct router *r, const struct catalog *c,
         if (!is_in_group(rule, who, g->group)) {
             continue;
         }
-        const char *why = obstacle(c, &p, g->role, a);
+        const char *why = name_list_has(who->namesakes, g->group)
+                              ? "several groups have that name, so the rule needs a DN"
+                              : obstacle(c, &p, g->role, a);
         bool is_new = role == NULL || !membership_of(role, g->role).is_member;
         if (why == NULL && is_new && freshness != CURRENT) {
             why = "the token is older than the role's memberships";

@@ -233,6 +233,13 @@ def groups_of_one_name(s, db):
     s.access({**s.grouped, "groups": {"deep": "admins", real: "staff"}, "superuser_groups": ["deep"]})
     s.login("dee")
     same(roles_of(db, "dee"), ["admins"])
+    s.access({**s.grouped, "groups": {"DBA": "staff", "deep": "pg_monitor"}})
+    expect_text(s.trial("dee"), 'group "DBA" does not give role "staff": several groups have that name')
+    for user, roles in ("dee", ["pg_monitor"]), ("eve", ["staff"]):
+        s.login(user)
+        same(roles_of(db, user), roles)
+    s.access({"user": "+banned", "method": "reject"}, {**s.grouped, "groups": {"dba": "banned"}})
+    fails('rejects the members of role "banned"', s.login, "dee")
 
 
 def more_groups_than_a_search_returns(s, db):
