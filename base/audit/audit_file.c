@@ -384,7 +384,7 @@ static int by_place(const void *a, const void *b)
     return (x->before.seq > y->before.seq) - (x->before.seq < y->before.seq);
 }
 
-struct status *audit_verify(char *const *paths, size_t count, bool is_strict,
+struct status *audit_verify(char *const *paths, size_t count, bool is_partial,
                             struct buf *out_report)
 {
     ASSERT(count > 0);
@@ -406,10 +406,14 @@ struct status *audit_verify(char *const *paths, size_t count, bool is_strict,
             buf_printf(&report, "%s: another program has rotated this file; no line is missing\n",
                        c->path);
         } else if (st == NULL && !c->is_closed && c->head.seq == 0) {
-            const char *doubt = "later lines may have been cut off. To check that, name the file "
-                                "audit.log, and put the node's audit.head beside it";
-            buf_printf(&report, "%s: WARNING: %s\n", c->path, doubt);
-            st = is_strict ? status_new(CORRUPT, "%s: %s", c->path, doubt) : NULL;
+            const char *doubt = "later lines may have been cut off";
+            buf_printf(&report, "%s: %s\n", c->path, doubt);
+            if (!is_partial) {
+                st =
+                    status_hint(status_new(CORRUPT, "%s: %s", c->path, doubt),
+                                "Name the file audit.log, and put the node's audit.head beside "
+                                "it. For a shipped copy, use --partial and compare the last hash.");
+            }
         }
     }
     if (st == NULL) {

@@ -52,8 +52,8 @@ struct status *audit_admit(struct audit *a) STATUS_MUST_CHECK;
 bool audit_is_failing(const struct audit *a);
 
 /* Files of any nodes, in any order. CORRUPT says where a line is missing or changed.
- * A file whose end cannot be checked gets a warning in the report, or CORRUPT with is_strict. */
-struct status *audit_verify(char *const *paths, size_t count, bool is_strict,
+ * A file whose end cannot be checked is CORRUPT too, unless is_partial allows that. */
+struct status *audit_verify(char *const *paths, size_t count, bool is_partial,
                             struct buf *out_report) STATUS_MUST_CHECK;
 
 #endif

@@ -280,12 +280,12 @@ def the_chain(s):
         with open(copy, "w") as f:
             f.writelines(damaged)
         sherd("audit", "verify", copy, code=1)
-    expect("WARNING" not in sherd("audit", "verify", "--strict", *s.files()), "a complete log gets a warning")
+    expect("cut off" not in sherd("audit", "verify", "--partial", *s.files()), "a complete log is doubted")
     os.truncate(s.log, os.path.getsize(s.log) - len(read(s.log).splitlines(True)[-1]))
     for name in "audit.log", "copy/renamed.log":
-        expect_text(sherd("audit", "verify", shutil.copy(s.log, f"{s.dir}/{name}")), "may have been cut off")
-        expect_text(sherd("audit", "verify", "--strict", f"{s.dir}/{name}", code=1), "may have been cut off")
-    expect_text(sherd("audit", "verify", s.log, code=1), "end of the file")
+        expect_text(sherd("audit", "verify", shutil.copy(s.log, f"{s.dir}/{name}"), code=1), "may have been cut off")
+        expect_text(sherd("audit", "verify", "--partial", f"{s.dir}/{name}"), "may have been cut off", "last hash")
+    expect_text(sherd("audit", "verify", "--partial", s.log, code=1), "end of the file")
     s.start().stop()
     expect_text(sherd("audit", "verify", *s.files(), code=1), "missing before")
 
