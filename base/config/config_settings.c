@@ -1,7 +1,6 @@
 /* See config_settings.h. */
 #include "config_settings.h"
 
-#include "base/log.h"
 #include "base/mem.h"
 #include "base/text_file.h"
 
@@ -30,23 +29,20 @@ static bool is_variable(const char *entry)
            strchr(entry, '=') != NULL && !is_service_variable(entry);
 }
 
-/* Drops the line end, blanks and quotes around a value. Earlier releases kept them, so they stay in
- * the name of an existing file, and the blanks and quotes in the name of a cluster. */
+/* Drops the line end, blanks and quotes around a value. */
 static struct status *set_value(struct conf *c, const char *origin, const char *key,
                                 const char *value)
 {
-    struct slice bare = strcmp(key, "cluster.name") == 0 ? slice_make(value, strlen(value))
-                                                         : text_file_bare_value(value);
-    while (bare.len > 0 && (bare.data[bare.len - 1] == '\r' || bare.data[bare.len - 1] == '\n')) {
-        bare.len--;
-    }
-    if (bare.len != strlen(value) && access(value, F_OK) == 0) {
-        LOGW(
-            "config",
-            "%s: \"%s\" has a line break, blanks or quotes around it, which stay because a file of "
-            "exactly that name exists",
-            origin, key);
-        return conf_set(c, origin, key, value);
+    struct slice bare = text_file_bare_value(value);
+    /* The node would leave its rows behind, and start with an empty directory. */
+    if (strcmp(key, "storage.data_dir") == 0 && bare.len != strlen(value) &&
+        access(value, F_OK) == 0) {
+        return status_hint(status_new(INVALID,
+                                      "%s: the name of the data directory has a line break, blanks "
+                                      "or quotes around it",
+                                      origin),
+                           "Rename the directory to \"%.*s\".", (int)bare.len,
+                           (const char *)bare.data);
     }
     char *text = mem_strndup(bare.data, bare.len);
     struct status *st = conf_set(c, origin, key, text);

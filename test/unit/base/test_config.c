@@ -455,7 +455,7 @@ static void variables_are_taken_as_people_write_them(void **state)
     assert_true(c->insecure && !c->low_latency);
     assert_string_equal(c->log_dir, "/people/ann/log");
     assert_string_equal(c->backup.directories[0], "/people/ann/b");
-    assert_string_equal(c->cluster_name, "'a' ");
+    assert_string_equal(c->cluster_name, "a");
     assert_string_equal(c->locality, "zone=a");
     config_free(c);
     refuse_settings(VARIABLES("SHERDD_PORT=7432"), NULL, "unknown key \"port\"");
@@ -465,20 +465,24 @@ static void variables_are_taken_as_people_write_them(void **state)
     refuse_settings(VARIABLES("SHERDD_STORAGE_DATA_DIR=~ann/d"), NULL, "no shell has expanded");
 }
 
-/* An earlier release has made such directories, and a node must find its rows there. */
-static void a_data_directory_with_an_odd_name_stays_in_use(void **state)
+/* An earlier release has made such directories, and a node must not start without its rows. */
+static void a_data_directory_with_an_odd_name_is_not_abandoned(void **state)
 {
     (void)state;
     char folder[] = "/tmp/sherd-test-XXXXXX", *before = getcwd(NULL, 0);
     assert_non_null(mkdtemp(folder));
     assert_int_equal(chdir(folder), 0);
-    static const char *const names[] = {"data\r", "~", "\"d\"", "$HOME"};
+    static const char *const names[] = {"data\r", "\"d\"", "~", "$HOME"};
     for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++) {
         assert_int_equal(mkdir(names[i], 0700), 0);
         char *variable = mem_printf("SHERDD_STORAGE_DATA_DIR=%s", names[i]);
-        struct config *c = accept_settings(VARIABLES(variable), NULL);
-        assert_string_equal(c->data_dir, names[i]);
-        config_free(c);
+        if (i < 2) {
+            refuse_settings(VARIABLES(variable), NULL, "blanks or quotes around it");
+        } else {
+            struct config *c = accept_settings(VARIABLES(variable), NULL);
+            assert_string_equal(c->data_dir, names[i]);
+            config_free(c);
+        }
         mem_free(variable);
         assert_int_equal(rmdir(names[i]), 0);
     }
@@ -566,7 +570,7 @@ int main(void)
         cmocka_unit_test(a_mapping_keeps_the_other_keys_of_its_section),
         cmocka_unit_test(the_stores_of_further_loops_are_counted),
         cmocka_unit_test(variables_are_taken_as_people_write_them),
-        cmocka_unit_test(a_data_directory_with_an_odd_name_stays_in_use),
+        cmocka_unit_test(a_data_directory_with_an_odd_name_is_not_abandoned),
         cmocka_unit_test(a_bad_setting_is_named),
         cmocka_unit_test(the_id_comes_from_the_ordinal),
         cmocka_unit_test(damaged_files_never_crash),
