@@ -2,8 +2,7 @@
 #include "base/files/extension_file.h"
 
 #include "base/scoped.h"
-
-#include <iconv.h>
+#include "base/text_file.h"
 
 #define BLANKS " \t\f"
 #define LINE_ENDS "\r\n"
@@ -19,43 +18,14 @@ struct status *extension_files_check(size_t count, size_t bytes)
                        "Leave out the scripts of versions that you do not need.");
 }
 
-/* Leaves *io as it is if it is not valid in that encoding. */
-static bool convert_utf16(struct arena *a, const char *encoding, struct slice *io)
+struct status *extension_file_text(const char *file, struct slice *io, bool *out_is_utf8)
 {
-    iconv_t converter = iconv_open("UTF-8", encoding);
-    if ((intptr_t)converter == -1) {
-        return false;
-    }
-    size_t left = io->len;
-    size_t room = 2 * io->len;
-    char *from = (char *)io->data;
-    char *start = arena_alloc(a, room);
-    char *to = start;
-    bool is_valid = iconv(converter, &from, &left, &to, &room) != (size_t)-1;
-    (void)iconv_close(converter);
-    if (is_valid) {
-        *io = slice_make(start, (size_t)(to - start));
-    }
-    return is_valid;
-}
-
-struct status *extension_file_text(struct arena *a, const char *file, struct slice *io,
-                                   bool *out_is_utf8)
-{
-    const struct slice mark = slice_str("\xef\xbb\xbf");
-    *out_is_utf8 = false;
-    if (io->len >= 2 && (slice_has_prefix(*io, slice_str("\xff\xfe")) || io->data[1] == 0)) {
-        *out_is_utf8 = convert_utf16(a, "UTF-16LE", io);
-    } else if (io->len >= 2 && (slice_has_prefix(*io, slice_str("\xfe\xff")) || io->data[0] == 0)) {
-        *out_is_utf8 = convert_utf16(a, "UTF-16BE", io);
-    }
-    if (slice_has_prefix(*io, mark)) {
-        *io = slice_make(io->data + mark.len, io->len - mark.len);
-        *out_is_utf8 = true;
-    }
+    size_t len = io->len;
+    TRY(text_file_skip_mark(file, io));
+    *out_is_utf8 = io->len < len;
     if (io->len > 0 && memchr(io->data, 0, io->len) != NULL) {
         return status_hint(status_sql(INVALID, "22021", "file \"%s\" contains a zero byte", file),
-                           "Save it as text in UTF-8.");
+                           TEXT_FILE_HINT);
     }
     return NULL;
 }
@@ -123,7 +93,7 @@ struct status *control_file_parse(struct arena *a, const char *file, struct slic
                                   struct control_file *out)
 {
     *out = (struct control_file){0};
-    TRY(extension_file_text(a, file, &bytes, &out->is_utf8));
+    TRY(extension_file_text(file, &bytes, &out->is_utf8));
     char *next = arena_strndup(a, bytes.data, bytes.len);
     for (int number = 1; *next != '\0'; number++) {
         char *line = next;

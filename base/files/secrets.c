@@ -38,11 +38,6 @@ static struct status *each_secret(const char *path, char *text, size_t len,
                                   struct status *(*fn)(void *ctx, const char *line), void *ctx)
 {
     TRY(text_file_drop_mark(path, text, &len));
-    if (len > 1 && (text[0] == '\0' || text[1] == '\0')) {
-        return status_hint(
-            status_new(INVALID, "\"%s\" has zero bytes, like a file in UTF-16", path),
-            "Save the file as UTF-8 or ASCII.");
-    }
     for (char *zero = text; (zero = memchr(zero, 0, len - (size_t)(zero - text))) != NULL;) {
         *zero = ' '; /* It would hide the rest of the file. */
     }

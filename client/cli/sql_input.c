@@ -7,6 +7,7 @@
 
 #include "base/check.h"
 #include "base/scoped.h"
+#include "base/text_file.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -241,15 +242,13 @@ static bool take_end(struct shell *sh)
     return is_well;
 }
 
-/* Judges a file by its first line. Returns NULL if it can be a script. */
-static const char *why_no_script(const char *line, size_t len)
+/* Judges a file by its first line, and skips a byte order mark. */
+static struct status *check_first_line(const char *name, struct slice *io)
 {
-    if (strncmp(line, "\xff\xfe", 2) == 0 || strncmp(line, "\xfe\xff", 2) == 0 ||
-        (len >= 2 && (line[0] == 0 || line[1] == 0))) {
-        return "the file is in UTF-16: save it as UTF-8";
+    if (slice_has_prefix(*io, slice_str("PGDMP"))) {
+        return status_new(INVALID, "%s: the file is an archive of pg_dump: use pg_restore", name);
     }
-    return strncmp(line, "PGDMP", 5) == 0 ? "the file is an archive of pg_dump: use pg_restore"
-                                          : NULL;
+    return text_file_skip_mark(name, io);
 }
 
 static int read_file(struct shell *sh)
@@ -258,20 +257,20 @@ static int read_file(struct shell *sh)
     bool stops = false; /* as at the start of the last line */
     while (!s->is_quitting) {
         ssize_t len = source_read_line(s, s->file);
-        const char *problem = ferror(s->file)
-                                  ? strerror(errno) /* It may have cut the line short. */
-                              : len > 0 && s->line_number == 0 ? why_no_script(s->line, (size_t)len)
-                                                               : NULL;
-        if (problem != NULL) {
-            (void)shell_complain("sherd: %s: %s", s->name, problem);
+        if (ferror(s->file)) { /* It may have cut the line short. */
+            (void)shell_complain("sherd: %s: %s", s->name, strerror(errno));
             return EXIT_FAILED;
         }
         if (len < 0) {
             break;
         }
+        struct slice line = slice_make(s->line, (size_t)len);
+        struct status *st = ++s->line_number == 1 ? check_first_line(s->name, &line) : NULL;
+        if (st != NULL) {
+            return report(st, EXIT_FAILED);
+        }
         stops = s->line[0] != '\n' ? shell_stops_on_error(sh) : stops;
-        size_t mark = ++s->line_number == 1 && strncmp(s->line, "\xef\xbb\xbf", 3) == 0 ? 3 : 0;
-        if (!shell_take(sh, s->line + mark, (size_t)len - mark)) {
+        if (!shell_take(sh, (const char *)line.data, line.len)) {
             return EXIT_SCRIPT;
         }
     }

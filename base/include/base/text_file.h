@@ -8,20 +8,33 @@
 #include <string.h>
 
 #define BYTE_ORDER_MARK_BYTES 3
+#define TEXT_FILE_HINT "Save the file as UTF-8, not as UTF-16."
 
-/* Removes the byte order mark of UTF-8 from the first *io_len bytes of a file, if it is there, and
- * puts zeros behind what is left. A file in UTF-16 is refused. */
+/* Text files are never converted, and their encoding is never guessed. Given the start of a file, this
+ * skips the byte order mark of UTF-8, and refuses that of UTF-16. */
+static inline struct status *text_file_skip_mark(const char *path, struct slice *io)
+{
+    if (slice_has_prefix(*io, slice_str("\xff\xfe")) ||
+        slice_has_prefix(*io, slice_str("\xfe\xff"))) {
+        return status_hint(
+            status_sql(INVALID, "22021", "\"%s\" begins with the byte order mark of UTF-16", path),
+            TEXT_FILE_HINT);
+    }
+    if (slice_has_prefix(*io, slice_str("\xef\xbb\xbf"))) {
+        *io = slice_make(io->data + BYTE_ORDER_MARK_BYTES, io->len - BYTE_ORDER_MARK_BYTES);
+    }
+    return NULL;
+}
+
+/* The same in place. It puts zeros behind what is left. */
 static inline struct status *text_file_drop_mark(const char *path, char *text, size_t *io_len)
 {
-    if (*io_len >= 2 && (memcmp(text, "\xff\xfe", 2) == 0 || memcmp(text, "\xfe\xff", 2) == 0)) {
-        return status_hint(
-            status_new(INVALID, "\"%s\" begins with the byte order mark of UTF-16", path),
-            "Save the file as UTF-8 or ASCII.");
-    }
-    if (*io_len >= BYTE_ORDER_MARK_BYTES && memcmp(text, "\xef\xbb\xbf", 3) == 0) {
-        *io_len -= BYTE_ORDER_MARK_BYTES;
-        memmove(text, text + BYTE_ORDER_MARK_BYTES, *io_len);
-        memset(text + *io_len, 0, BYTE_ORDER_MARK_BYTES);
+    struct slice rest = slice_make(text, *io_len);
+    TRY(text_file_skip_mark(path, &rest));
+    if (rest.len < *io_len) {
+        memmove(text, rest.data, rest.len);
+        memset(text + rest.len, 0, *io_len - rest.len);
+        *io_len = rest.len;
     }
     return NULL;
 }

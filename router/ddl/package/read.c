@@ -220,10 +220,9 @@ static struct status *add_script(struct package_reader *r, const struct package_
     }
     TRY(add_version(r, version, &s->target));
 
-    SCOPED_ARENA(scratch);
     struct slice bytes = file->bytes;
     bool is_utf8 = false;
-    TRY(extension_file_text(scratch, file->name, &bytes, &is_utf8));
+    TRY(extension_file_text(file->name, &bytes, &is_utf8));
     s->start = (uint32_t)text->len;
     TRY(decode(is_utf8 ? "UTF8" : r->encodings[s->target], file->name, 1, bytes, text));
     s->length = (uint32_t)text->len - s->start;

@@ -15,6 +15,7 @@
 
 #include "base/long_bytes.h"
 #include "base/mem.h"
+#include "base/text_file.h"
 #include "base/turn.h"
 
 #include <string.h>
@@ -179,11 +180,8 @@ static struct status *bad_encoding(const struct copy_reader *r)
 {
     struct slice rest = slice_make(r->data.data + r->checked, r->data.len - r->checked);
     struct status *st = type_check_text(rest);
-    if (r->line == 1 && r->checked == 0 && rest.len >= 2 &&
-        ((rest.data[0] == 0xff && rest.data[1] == 0xfe) ||
-         (rest.data[0] == 0xfe && rest.data[1] == 0xff))) {
-        st = status_hint(st,
-                         "The data begins with the byte order mark of UTF-16: save it as UTF-8.");
+    if (r->line == 1 && r->checked == 0 && status_consume(text_file_skip_mark("", &rest))) {
+        st = status_hint(st, TEXT_FILE_HINT);
     }
     return st;
 }

@@ -162,7 +162,7 @@ def add(w, files, code=0):
 def files_are_read(w):
     control, script = "default_version = '1'\ncomment = 'é'\n", "\\echo no\nCREATE VIEW word AS\nSELECT 'é'::text;\n"
     forms = [{"x.control": control.replace("\n", end).encode(codec), "x--1.sql": script.replace("\n", end).encode(codec)}
-             for codec, end in [("utf-8-sig", "\r\n"), ("utf-16", "\r\n"), ("utf-16-be", "\n"), ("utf-8", "\r")]]
+             for codec, end in [("utf-8-sig", "\r\n"), ("utf-8", "\r")]]
     forms += [{"x.control": control, "x--1.control": "encoding = latin1", "x--1.sql": script.encode("latin1")},
               {"extension/x.control": control + "directory = 'my files'", "my files/x--1.sql": script},
               {"x.control": control, "sql/x--1.sql": script, "sql/x--1--2--3.sql": "?", 'sql/x--{a, "b"}.sql': ""}]
@@ -171,6 +171,7 @@ def files_are_read(w):
         rows = w.site.sql("BEGIN; CREATE EXTENSION x; SELECT word.*, comment FROM word, sherd_extensions WHERE name = 'x'")
         expect(rows == [("é", "é")], f"{files}: {rows}")
     for change, message in [({"x--1.sql": script.encode("latin1")}, '"x--1.sql" line 3'), ({"x--1.sql": "SELECT\0"}, "zero byte"),
+                            ({"x.control": control.encode("utf-16")}, "UTF-16"), ({"x--1.sql": script.encode("utf-16-be")}, "UTF-16"),
                             ({"x.control": control + "schema = 'a"}, '"x.control" line 3'), ({"x.control": "colour = 1"}, '"colour"'),
                             ({"x.control": "trusted = maybe"}, "Boolean"), ({"x.control": "default_version = 2"}, "x--2.sql"),
                             ({"x.control": "encoding = morse"}, "unknown encoding"), ({"x--1.control": "directory = a"}, "secondary"),

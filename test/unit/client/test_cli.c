@@ -244,7 +244,8 @@ static void sql_files_have_data_marks_and_zero_bytes(void **state)
     expect("printf '\\357\\273\\277SET a;' >f; $S sql -p $P -f f", 0, "SET\n");
     expect("printf 'SET a; SET\\0 b; SET c;' >f; $S sql -p $P -f f", 3,
            "SET\nf:1: a zero byte is in the statement: it was not sent\nThe script stops here.\n");
-    expect_part("printf '\\377\\376S\\0;\\0' >f; $S sql -p $P -f f", 1, "the file is in UTF-16");
+    expect_part("printf '\\377\\376S\\0;\\0' >f; $S sql -p $P -f f", 1,
+                "byte order mark of UTF-16");
     expect("printf -- '-- a\\n\\n\\\\restrict k\\n\\\\echo a\\n\\\\unrestrict k\\n\\\\echo b' | $S "
            "sql -p $P",
            1, "<stdin>:4: backslash commands are restricted: only \\unrestrict is allowed\nb\n");

@@ -192,12 +192,13 @@ static void bytes_are_utf8_or_refused(void **state)
            "1\n",
            "[\xef\xbb\xbf"
            "1]");
-    expect_bytes("csv header", 1,
-                 slice_make("\xff\xfe"
-                            "a\0\n\0",
-                            6),
-                 "22021 invalid byte sequence for encoding \"UTF8\": 0xff / The data begins with "
-                 "the byte order mark of UTF-16: save it as UTF-8. / COPY t, line 1");
+    expect_bytes(
+        "csv header", 1,
+        slice_make("\xff\xfe"
+                   "a\0\n\0",
+                   6),
+        "22021 invalid byte sequence for encoding \"UTF8\": 0xff / Save the file as UTF-8, "
+        "not as UTF-16. / COPY t, line 1");
 }
 
 /* "PGCOPY..." and rows of two columns; lengths and counts are in the strings. */

@@ -11,8 +11,8 @@ enum { EXTENSION_FILES_MAX = 1000, EXTENSION_MB_MAX = 24 };
 /* 54000 if the files exceed a limit. */
 struct status *extension_files_check(size_t count, size_t bytes) STATUS_MUST_CHECK;
 
-/* Removes a byte order mark, and converts UTF-16 to UTF-8. *out_is_utf8 says whether either was so. */
-struct status *extension_file_text(struct arena *a, const char *file, struct slice *io,
+/* Skips the byte order mark of UTF-8, and refuses zero bytes. *out_is_utf8 says whether it had the mark. */
+struct status *extension_file_text(const char *file, struct slice *io,
                                    bool *out_is_utf8) STATUS_MUST_CHECK;
 
 struct control_file {
