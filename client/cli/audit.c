@@ -6,9 +6,9 @@
 int command_audit(int argc, char **argv)
 {
     bool is_partial = argc > 2 && strcmp(argv[2], "--partial") == 0;
-    int first = is_partial ? 3 : 2;
+    int first = is_partial || (argc > 2 && strcmp(argv[2], "--strict") == 0) ? 3 : 2;
     if (argc <= first || strcmp(argv[1], "verify") != 0 || argv[first][0] == '-') {
-        return usage_error("audit", "expected a subcommand: verify [--partial] FILE...");
+        return usage_error("audit", "expected a subcommand: verify [--strict | --partial] FILE...");
     }
     struct buf text = {0};
     struct status *st = audit_verify(argv + first, (size_t)(argc - first), is_partial, &text);

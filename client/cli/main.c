@@ -537,17 +537,17 @@ static const struct command {
      "exit codes: 0 success; 1 the stage failed, or found something that needs you; 2 no\n"
      "connection or invalid arguments\n"},
     {"audit", command_audit, "verify the integrity of audit logs",
-     "usage: sherd audit verify [--partial] FILE...\n"
+     "usage: sherd audit verify [--strict | --partial] FILE...\n"
      "\n"
      "Verifies the hash chain of audit.log and its rotated files, which can be given in any order\n"
      "and from any nodes. It needs no server. For each file it prints the last hash.\n"
      "\n"
+     "  --strict   fail if a log's end cannot be checked without audit.head (the default)\n"
      "  --partial  accept a copy without audit.head, whose last lines may have been cut off\n"
      "  --help     show this text\n"
      "\n"
-     "exit codes: 0 the logs are intact; 1 a line or a file is missing or was changed, or the end "
-     "of\n"
-     "a log cannot be checked; 2 invalid arguments\n"},
+     "exit codes: 0 the logs are intact; 1 a line or a file is missing or was changed, or the\n"
+     "end of a log cannot be checked; 2 invalid arguments\n"},
     {"debug", command_debug, "collect diagnostics from all nodes for a bug report",
      "usage: sherd debug bundle [-h HOST] [-p PORT] [-o FILE]\n"
      "\n"

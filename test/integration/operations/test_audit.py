@@ -280,7 +280,7 @@ def the_chain(s):
         with open(copy, "w") as f:
             f.writelines(damaged)
         sherd("audit", "verify", copy, code=1)
-    expect("cut off" not in sherd("audit", "verify", "--partial", *s.files()), "a complete log is doubted")
+    expect("cut off" not in sherd("audit", "verify", "--strict", *s.files()), "a complete log is doubted")
     os.truncate(s.log, os.path.getsize(s.log) - len(read(s.log).splitlines(True)[-1]))
     for name in "audit.log", "copy/renamed.log":
         expect_text(sherd("audit", "verify", shutil.copy(s.log, f"{s.dir}/{name}"), code=1), "may have been cut off")
