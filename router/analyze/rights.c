@@ -1,16 +1,14 @@
 /* See rights.h. */
 #include "rights.h"
 
-#include "analyze/routine/index_code.h"
 #include "analyze/routine/routines.h"
+#include "catalog/catalog_names.h"
 #include "catalog/collation.h"
 #include "catalog/objects.h"
-#include "catalog/routine_names.h"
 #include "catalog/routine_uses.h"
 #include "catalog/search_objects.h"
 #include "catalog/system.h"
 #include "execute_right.h"
-#include "strict_sql.h"
 #include "type_usage.h"
 #include "unread_columns.h"
 #include "view.h"
@@ -57,80 +55,49 @@ struct status *rights_of_name(struct analyzer *z, uint32_t schema)
     return is_stored_text(z->env) ? NULL : rights_of_schema(z, schema);
 }
 
-static bool clear_if_target(void *ctx, const Sherd__V1__RoutineDesc *d)
+/* 0: it has no descriptor. */
+static uint32_t schema_of(const struct catalog *c, uint32_t kind, uint32_t id)
 {
-    type_oid *wanted = ctx;
-    *wanted = d->cast != NULL && d->result_type == *wanted ? 0 : *wanted;
-    return *wanted != 0;
-}
-
-bool cast_runs_code(const struct plan_env *env, const Sherd__V1__TypeDesc *t)
-{
-    type_oid wanted = type_desc_oid(t);
-    catalog_each_routine_named(env->catalog, env->database_id, ROUTINE_CAST_NAME, clear_if_target,
-                               &wanted);
-    bool runs = wanted == 0;
-    while (t != NULL) {
-        for (size_t i = 0; i < t->n_checks; i++) {
-            runs |= text_calls_routine(t->checks[i]->check_sql);
-        }
-        t = t->below != 0 ? catalog_type_by_id(env->catalog, type_user_id(t->below)) : NULL;
-    }
-    return runs;
-}
-
-struct status *usage_warn(const struct plan_env *env, struct actor who, uint32_t kind, uint32_t id,
-                          bool *out_has_warned)
-{
-    const struct catalog *c = who.catalog;
     const Sherd__V1__TypeDesc *t = kind == ACL_TYPE ? catalog_type_by_id(c, id) : NULL;
     const Sherd__V1__RoutineDesc *r = kind == ACL_FUNCTION ? catalog_routine_by_id(c, id) : NULL;
-    uint32_t schema = t != NULL ? t->schema_id : r != NULL ? r->schema_id : 0;
-    if (schema == 0 || schema == env->temp_schema ||
-        !status_consume(acl_need_on(who, ACL_SCHEMA, schema, RIGHT_USAGE))) {
-        return NULL;
-    }
-    if (out_has_warned != NULL) {
-        *out_has_warned = true;
-    }
-    struct acl_object o = acl_of(c, who.database, kind, id);
-    struct status *st =
-        status_sql(INVALID, "01000", "%s \"%s\" is named without USAGE on its schema \"%s\"",
-                   o.noun, o.name, schema_name(c, schema));
-    return warn_unless_strict(env, status_hint(st, "Grant USAGE on the schema to this role."));
+    return t != NULL ? t->schema_id : r != NULL ? r->schema_id : 0;
 }
 
-static struct status *warn_of_name(struct analyzer *z, uint32_t oid)
+struct status *usage_check(const struct plan_env *env, struct actor who, uint32_t kind, uint32_t id)
 {
-    const struct plan_env *env = z->env;
-    return type_is_user(oid) && env_checks_tables(env) && z->rights_view == NULL &&
-                   !is_stored_text(env)
-               ? usage_warn(env, env_reader(env), ACL_TYPE, type_user_id(oid), NULL)
+    uint32_t schema = schema_of(who.catalog, kind, id);
+    return schema != 0 && schema != env->temp_schema
+               ? acl_need_on(who, ACL_SCHEMA, schema, RIGHT_USAGE)
                : NULL;
 }
 
-struct status *rights_of_type(struct analyzer *z, const Sherd__V1__TypeDesc *t)
+static struct status *rights_of_oid(struct analyzer *z, uint32_t oid)
 {
-    if (cast_runs_code(z->env, t)) {
-        return rights_of_name(z, t->schema_id);
-    }
-    return z->sql != NULL ? warn_of_name(z, type_desc_oid(t)) : NULL;
+    uint32_t schema =
+        type_is_user(oid) ? schema_of(z->env->catalog, ACL_TYPE, type_user_id(oid)) : 0;
+    return schema != 0 ? rights_of_name(z, schema) : NULL;
 }
 
 struct status *rights_find_collation(struct analyzer *z, PgQuery__Node *const *names, size_t n,
                                      uint32_t *out_oid)
 {
     TRY(collation_find(z->env, names, n, out_oid));
-    return n > 1 ? warn_of_name(z, *out_oid) : NULL;
+    return n > 1 ? rights_of_oid(z, *out_oid) : NULL;
 }
 
 struct status *rights_of_literal(struct analyzer *z, type_oid type, struct slice text)
 {
     uint32_t oid = 0;
+    int64_t named_type = 0;
+    if (!env_checks_tables(z->env) || text.len == 0 || memchr(text.data, '.', text.len) == NULL) {
+        return NULL; /* The search path has only schemas that the role may use. */
+    }
+    if (type == TYPE_REGTYPE && !status_consume(catalog_find_type(z->env, text, &named_type))) {
+        return rights_of_oid(z, (uint32_t)named_type);
+    }
     bool is_named = (type == TYPE_REGCONFIG || type == TYPE_REGDICTIONARY) &&
-                    env_checks_tables(z->env) &&
                     !status_consume(search_object_parse(z->env, type, text, &oid));
-    return is_named ? warn_of_name(z, oid) : NULL;
+    return is_named ? rights_of_oid(z, oid) : NULL;
 }
 
 void rights_of_functions(struct analyzer *z)

@@ -61,10 +61,8 @@ struct rights {
 const struct rights_view *rights_of_statement(const struct plan_env *env);
 /* A schema was named. */
 struct status *rights_of_schema(struct analyzer *z, uint32_t schema) STATUS_MUST_CHECK;
-/* The same for a type or a sequence that the statement names with its schema. Stored texts pass. */
+/* The same for a type or a relation that the statement names with its schema. Stored texts pass. */
 struct status *rights_of_name(struct analyzer *z, uint32_t schema) STATUS_MUST_CHECK;
-/* Whether a cast to the type can call a user's function. Other casts need no USAGE on the schema. */
-bool cast_runs_code(const struct plan_env *env, const Sherd__V1__TypeDesc *t);
 /* A table, view, sequence or system relation is read through this item; NULL when nothing is noted. */
 struct rights_use *rights_of_item(struct analyzer *z, const struct nsitem *it);
 /* A locking clause reaches these rows. If they are those of a view, that needs UPDATE. */

@@ -132,7 +132,7 @@ static struct status *resolve(struct fiber *f, const struct pl_source *source,
     const struct plan_env *env = ((const struct source *)source)->env;
     TRY(look_up_type(f, env, name, &type));
     name->type = type;
-    return usage_warn(env, env_reader(env), ACL_TYPE, qualified_object(env, name), NULL);
+    return usage_check(env, env_reader(env), ACL_TYPE, qualified_object(env, name));
 }
 
 static bool has_same_types(struct fiber *f, const struct plan_env *env, const struct pl_program *p)

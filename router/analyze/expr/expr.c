@@ -100,11 +100,14 @@ static struct status *regclass_literal(struct analyzer *z, const struct expr *e,
                                  schema != NULL ? schema : "", schema != NULL ? "." : "", name),
                       e->location);
         }
-        if (schema != NULL && r.sequence != NULL) {
-            TRY(at(z, rights_of_name(z, r.sequence->schema_id), e->location));
+        const Sherd__V1__TypeDesc *type =
+            is_relation ? NULL : catalog_type_by_id(z->env->catalog, (uint32_t)oid);
+        if (schema != NULL && (!is_relation || r.system == NULL)) {
+            TRY(at(z, rights_of_name(z, is_relation ? relation_schema(&r) : type->schema_id),
+                   e->location));
         }
         if (!is_relation) {
-            query_types(z->q, catalog_type_by_id(z->env->catalog, (uint32_t)oid));
+            query_types(z->q, type);
         }
     }
     query_names(z->q, (uint32_t)oid);

@@ -1,7 +1,7 @@
 /* See type_call.h. */
 #include "type_call.h"
 
-#include "analyze/type_usage.h"
+#include "analyze/rights.h"
 #include "base/scoped.h"
 #include "catalog/extension.h"
 #include "catalog/routine.h"
@@ -60,7 +60,7 @@ struct status *type_call(struct analyzer *z, struct scope *sc, const PgQuery__Fu
     const Sherd__V1__TypeDesc *t = type_called(z->env, fc);
     type_oid type = type_desc_oid(t), have[ARGS_MAX];
     if (fc->n_funcname > 1) {
-        TRY(at(z, rights_of_type(z, t), fc->location));
+        TRY(at(z, rights_of_name(z, t->schema_id), fc->location));
     }
     if (range_subtype(type) == 0) {
         return cast_call(z, sc, fc, t, out);

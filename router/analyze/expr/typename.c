@@ -1,6 +1,6 @@
 /* TypeName nodes to type oids and typmods, and small helpers over name lists. */
 #include "analyze/analyze.h"
-#include "analyze/type_usage.h"
+#include "analyze/rights.h"
 #include "spatial_refusal.h"
 #include "transaction_ids.h"
 
@@ -175,7 +175,7 @@ static struct status *find_type(struct analyzer *z, const PgQuery__TypeName *t, 
         return unknown_type(z, t);
     }
     if (schema != NULL) {
-        TRY(at(z, rights_of_type(z, d), t->location));
+        TRY(at(z, rights_of_name(z, d->schema_id), t->location));
     }
     query_types(z->q, d);
     *out = is_array ? type_array(type_desc_oid(d)) : type_desc_oid(d);

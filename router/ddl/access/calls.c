@@ -5,7 +5,6 @@
 #include "permit.h"
 
 #include "analyze/parse/parse_tree.h"
-#include "analyze/rights.h"
 #include "analyze/routine/routines.h"
 #include "analyze/type_usage.h"
 #include "catalog/collation.h"
@@ -41,13 +40,9 @@ static struct status *permit_name(struct ddl *d, PgQuery__Node **name, size_t n)
 struct status *permit_named(struct ddl *d, uint32_t kind, uint32_t id)
 {
     /* Without a permit this is the server's work, or the repetition of a check after a wait. */
-    if (d->permit == NULL || d->runs_own_statement || d->permit->warned == id) {
-        return NULL;
-    }
-    bool has_warned = false;
-    TRY(usage_warn(&d->x->env, ddl_actor(d), kind, id, &has_warned));
-    d->permit->warned = has_warned ? id : d->permit->warned;
-    return NULL;
+    return d->permit != NULL && !d->runs_own_statement
+               ? usage_check(&d->x->env, ddl_actor(d), kind, id)
+               : NULL;
 }
 
 struct status *permit_collation(struct ddl *d, PgQuery__Node *const *name, size_t n)
@@ -63,12 +58,7 @@ struct status *permit_cast(struct ddl *d, PgQuery__Node **name, size_t n)
     const Sherd__V1__TypeDesc *t = n > 1 ? type_desc_named(&d->x->env, node_str(name[n - 2]),
                                                            node_str(name[n - 1]), &(bool){false})
                                          : NULL;
-    struct status *st = t != NULL ? use_schema(d, t->schema_id) : NULL;
-    if (st == NULL || cast_runs_code(&d->x->env, t)) {
-        return st;
-    }
-    status_free(st);
-    return permit_named(d, ACL_TYPE, t->id);
+    return t != NULL ? use_schema(d, t->schema_id) : NULL;
 }
 
 struct status *permit_column_type(struct ddl *d, type_oid type, type_oid domain)

@@ -8,10 +8,10 @@
 /* A stored definition calls a routine by its id, so USAGE on the routine's schema is checked when the
  * definition is made. Built-in functions pass. */
 struct status *permit_routine_schema(struct ddl *d, uint32_t oid) STATUS_MUST_CHECK;
-/* The same for a named type, if a cast to it can call a user's function. */
+/* The same for a type that is named with its schema. */
 struct status *permit_cast(struct ddl *d, PgQuery__Node **name, size_t n) STATUS_MUST_CHECK;
-/* For a type, collation, text search object or operator that the statement names. The lack of USAGE is
- * only a warning (analyze/type_usage.h). `kind` is ACL_TYPE or ACL_FUNCTION. Built-in objects pass. */
+/* For a type, collation, text search object or operator that the statement names. `kind` is
+ * ACL_TYPE or ACL_FUNCTION. Built-in objects pass. */
 struct status *permit_named(struct ddl *d, uint32_t kind, uint32_t id) STATUS_MUST_CHECK;
 /* The same for a collation. One that is not found passes. */
 struct status *permit_collation(struct ddl *d, PgQuery__Node *const *name,

@@ -17,7 +17,6 @@ struct permit {
     struct opened *opened; /* its needs */
     bool must_open;        /* It has left its check to open.h, which has not made it yet. */
     uint32_t vacuumed;     /* the table that VACUUM or ANALYZE works on; or 0 */
-    uint32_t warned;       /* the id of the last object of which permit_named() has warned; or 0 */
 };
 
 /* 42501 if the statement has lost its privilege. All of these pass without d->permit. */

@@ -6,7 +6,6 @@
  */
 #include "define.h"
 
-#include "analyze/strict_sql.h"
 #include "catalog/mentions.h"
 #include "ddl/access/access.h"
 #include "ddl/access/calls.h"
@@ -173,15 +172,6 @@ static struct status *link_to(struct ddl *d, uint32_t id, const PgQuery__DefElem
         return bad_definition("operator cannot be its own negator or sort operator");
     }
     if (other != NULL && other != r) { /* It gets the link back. */
-        struct acl_object o = acl_of(d->catalog, other->database_id, ACL_FUNCTION, other->id);
-        if (status_consume(acl_need_owner(ddl_actor(d), o))) {
-            /* Not even one way: a superuser who loads a dump would make the link back. */
-            struct status *warning = status_sql(
-                INVALID, "01000", "operator %s belongs to another role, so it cannot be the %s",
-                type_ref_text(d, name), e->defname);
-            return warn_unless_strict(
-                &d->x->env, status_detail(warning, "The new operator is created without it."));
-        }
         TRY(open_object(d, ACL_FUNCTION, other->id, NEED_OWNER));
         TRY(permit_named(d, ACL_FUNCTION, other->id));
     }

@@ -3,8 +3,6 @@
 The cases are regular expressions for fields of the trial, and for the statement. A field that is left out matches anything."""
 import re
 
-from ways import WARNS
-
 KEYS = "index|unique_index|predicate|exclusion|partition_key|attached_(key|index)|materialized_index|action_index"
 DEFINES_KEY = r"definition|.*(INDEX|EXCLUDE|PARTITION BY RANGE \(\().*"
 IN_BODY = ".*_to_.*|after_definer"
@@ -21,10 +19,6 @@ KNOWN = [
          dict(folded, place=KEYS, loser="owner|other|definer", statement="(?!definition).*")),
         ("allows", "PostgreSQL folds the constants of a key for statements that need none of their values",
          dict(folded, place=KEYS, statement="SELECT .*|UPDATE t SET b = 2|DELETE .*|.* DETACH .*"))]),
-    ("allows", "The warning of a name without USAGE comes when a statement is planned, and a routine keeps its plans",
-     dict(way="|".join(WARNS), when="cached|prepared|waiting")),
-    ("refuses result", "PL/pgSQL cannot catch the warning of a name without USAGE",
-     dict(way="|".join(WARNS), statement=".* EXCEPTION .*")),
     ("allows", "Statistics on expressions are never computed", dict(place="statistics")),
     ("42P17", "The function of a key runs sealed", dict(way="restriction|setting", statement=DEFINES_KEY)),
     ("allows", "These compute no new value of a key or a generated column",
@@ -33,8 +27,6 @@ KNOWN = [
      dict(place="definitions|utilities|new_values|partition_check",
           statement=r"CREATE TABLE (u .*(STORED\)|INDEX.*)|p .*>\)\)|p1 .*)|(EXPLAIN SELECT|CREATE STATISTICS) .*|.* WHERE b > 5")),
     ("allows", "A branch that no row takes is not folded", dict(argument="constant", way=IN_BODY, statement="SELECT CASE .*")),
-    ("allows", "CREATE OPERATOR warns and leaves out a link to another role's operator",
-     dict(place="other_objects", statement="CREATE OPERATOR .* (COMMUTATOR|NEGATOR) = .*")),
     ("allows", "An owner keeps MAINTAIN", dict(way="table", loser="owner", statement="(ANALYZE|VACUUM|REINDEX|CLUSTER) .*")),
     ("refuses role result", "Every UPDATE computes the generated columns and checks the domains of the row",
      dict(place="generated|domain_check", statement="UPDATE t SET b = 2")),

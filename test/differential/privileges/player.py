@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 from places import PLACES
 from waiting import expect
-from ways import SETUP, WARNS, WAYS, WITNESSES, in_library
+from ways import SETUP, WAYS, WITNESSES, in_library
 from wire import Wire, fields, row
 
 PATIENCE = 120
@@ -19,7 +19,7 @@ HOLDERS = ("owner", "other", "definer")
 SEALED = re.compile(r"(INDEX|EXCLUDE|PARTITION BY RANGE \(\(<)[^;]*>")
 ALONE = re.compile(r"!|VACUUM|(CREATE|REINDEX).* CONCURRENTLY")
 PREPARABLE = re.compile(r"(?!.* INTO u)!?(SELECT|TABLE|VALUES|WITH|INSERT|UPDATE|DELETE|MERGE)[^;]*")
-WARNED = re.compile(r"(?=.*skipping).*(permission denied|only .* owner)|is named without USAGE")  # These count as refusals.
+WARNED = re.compile(r"(?=.*skipping).*(permission denied|only .* owner)")  # These count as refusals.
 NO_WAIT = "no wait"
 
 
@@ -158,7 +158,6 @@ class Player:
         """Starts the actor's session afresh, and returns the script of each statement."""
         role = actor.partition("_as_")[2]
         self.must(actor, "DISCARD ALL", role and f"SET ROLE {role}", "PREPARE prepared(int) AS SELECT $1")
-        self.must(actor, "SET sherd.plan_cache = off" * (trial.way in WARNS))  # A cached plan does not repeat the warning.
         templates = PLACES[trial.place][1]
         texts = [trial.fill_in(template).lstrip("!") for template in templates]
         if trial.when == "prepared":

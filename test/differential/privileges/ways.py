@@ -56,7 +56,6 @@ WAYS = {
     "ownership": Way("lib.seen(@)", "ownership"),
     "membership": Way("lib.seen(@)", "membership"),
 }
-WARNS = "collation", "search_configuration", "search_dictionary"  # The lack of their privilege only gives a warning.
 SHARED = """
     CREATE ROLE boss LOGIN SUPERUSER; CREATE ROLE owner LOGIN; CREATE ROLE member LOGIN IN ROLE owner; CREATE ROLE other LOGIN;
     CREATE ROLE definer; CREATE ROLE heir; CREATE EXTENSION citext;

@@ -216,8 +216,7 @@ def check_unread_never_runs(ours):
 
 
 def check_hidden_types(ours):
-    """Only a statement that itself names a type, a collation or a text search object of a schema without USAGE is warned, or refused
-    if it is strict."""
+    """Only a statement that itself names an object of a schema without USAGE is refused."""
     query(ours.conn, """CREATE SCHEMA hidden; CREATE TYPE hidden.pair AS (x int); CREATE TYPE hidden.mood AS ENUM ('a');
         CREATE TABLE h (m hidden.mood DEFAULT 'a'::hidden.mood CHECK (m = 'a'::hidden.mood)); ALTER TABLE h OWNER TO other;
         CREATE INDEX ON h (m) WHERE m = 'a'::hidden.mood; CREATE FUNCTION hf() RETURNS hidden.mood RETURN 'a'::hidden.mood;
@@ -231,7 +230,8 @@ def check_hidden_types(ours):
             ADD v tsvector GENERATED ALWAYS AS (to_tsvector('hidden.ts', w)) STORED;
         CREATE UNIQUE INDEX ON h (w COLLATE hidden.co); CREATE INDEX ON h (length(to_tsvector('hidden.ts', w)));
         CREATE VIEW hw AS SELECT ts_lexize('hidden.di', 'a' COLLATE hidden.co); GRANT SELECT ON hw TO other""")
-    named = ["SELECT '(1)'::hidden.pair", "SELECT hidden.mood('a')", "ALTER TABLE h ADD c text DEFAULT 'a'::hidden.mood::text",
+    named = ["SELECT 'hidden.mood'::regtype", "SELECT 'hidden.t'::regclass", "SELECT 'hidden.pair'::regclass",
+             "SELECT '(1)'::hidden.pair", "SELECT hidden.mood('a')", "ALTER TABLE h ADD c text DEFAULT 'a'::hidden.mood::text",
              "SELECT 'a' COLLATE hidden.co", "INSERT INTO h DEFAULT VALUES ON CONFLICT (w COLLATE hidden.co) DO NOTHING",
              "CREATE TABLE u (a text COLLATE hidden.co)", "ALTER TABLE h ADD c text COLLATE hidden.co",
              "CREATE INDEX ON h (w COLLATE hidden.co)", "CREATE DOMAIN u text COLLATE hidden.co", "CREATE COLLATION u FROM hidden.co",
@@ -247,33 +247,22 @@ def check_hidden_types(ours):
              *(f"DO 'DECLARE x {declared}; BEGIN END'"
                for declared in ("hidden.t%ROWTYPE", "hidden.t.x%TYPE", "hidden.mood", "text COLLATE hidden.co"))]
     stored = ["INSERT INTO h DEFAULT VALUES", "TABLE hv", "SELECT hf()", "ALTER TABLE h ADD r float8 DEFAULT random()",
-              "SELECT pg_get_viewdef('hv'), pg_get_functiondef('hf'::regproc), 'hidden.mood'::regtype",
+              "SELECT pg_get_viewdef('hv'), pg_get_functiondef('hf'::regproc)",
               "SELECT pg_get_expr(adbin, adrelid) FROM pg_attrdef", "SELECT pg_get_constraintdef(oid) FROM pg_constraint",
               "SELECT pg_get_indexdef(indexrelid) FROM pg_index", "CREATE TABLE u (LIKE h INCLUDING ALL)", "TABLE hw", "REINDEX TABLE h",
               "SELECT to_tsvector('public.mine', w) FROM h ORDER BY w", "ALTER TABLE h RENAME w TO x"]
     for sql in named + stored:
-        ours.conn.notices.clear()
-        if sql in named:
-            expect(ours.attempt("other", f"SET LOCAL sherd.strict_sql = on; {sql}") == "0A000", f"strict: {sql}")
-        expect(ours.attempt("other", sql) == "ok", sql)
-        expect(any("without USAGE" in n for n in ours.conn.notices) == (sql in named), f"{sql}: {ours.conn.notices}")
+        expect(ours.attempt("other", sql) == ("42501" if sql in named else "ok"), sql)
     for sql in "COMMENT ON COLLATION hidden.co IS ''", "DROP TEXT SEARCH DICTIONARY hidden.di":  # These are another role's.
-        expect(ours.attempt("owner", f"SET LOCAL sherd.strict_sql = on; {sql}") == "42501", f"strict: {sql}")
+        expect(ours.attempt("owner", sql) == "42501", sql)
 
 
 def check_operator_links(ours: Side) -> None:
-    """Another role's operator gets no link, and one's own needs no USAGE. Both warn, or are refused if the session is strict."""
+    """A commutator or negator must be the role's own, in a schema that it may use."""
     query(ours.conn, "CREATE OPERATOR public.<=< (FUNCTION = int4lt, LEFTARG = int, RIGHTARG = int)")
-    for option, column in ("COMMUTATOR", "oprcom"), ("NEGATOR", "oprnegate"):
-        for name, warning, links in ("public.<=<", "belongs to another role", 0), ("hidden.<<<", "without USAGE", 2):
-            sql = f"CREATE OPERATOR s.>=> (FUNCTION = int4gt, LEFTARG = int, RIGHTARG = int, {option} = OPERATOR({name}))"
-            expect(ours.attempt("other", f"SET LOCAL sherd.strict_sql = on; {sql}") == "0A000", f"strict: {sql}")
-            ours.conn.notices.clear()
-            query(ours.conn, f"SET LOCAL ROLE other; {sql}")
-            expect([warning in n for n in ours.conn.notices] == [True], f"{sql}: {ours.conn.notices}")
-            found = query(ours.conn, f"SELECT 2 >=> 1, count(*) FROM pg_operator WHERE oprname IN ('<=<', '<<<', '>=>') AND {column} <> 0")
-            expect(found == [(True, links)], f"{sql}: {found}")
-            query(ours.conn, "DROP OPERATOR s.>=> (int, int)")
+    for option, name in itertools.product(("COMMUTATOR", "NEGATOR"), ("public.<=<", "hidden.<<<")):
+        sql = f"CREATE OPERATOR s.>=> (FUNCTION = int4gt, LEFTARG = int, RIGHTARG = int, {option} = OPERATOR({name}))"
+        expect(ours.attempt("other", sql) == "42501", sql)
 
 
 def check_excluded(ours: Side) -> None:
