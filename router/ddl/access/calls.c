@@ -149,6 +149,26 @@ static struct status *see_name(ProtobufCMessage *m, void *ctx)
     return NULL;
 }
 
+static struct status *see_index(ProtobufCMessage *m, void *ctx)
+{
+    const PgQuery__Constraint *c = (const PgQuery__Constraint *)m;
+    *(bool *)ctx |= m->descriptor == &pg_query__constraint__descriptor && c->indexname[0] == '\0' &&
+                    (c->contype == PG_QUERY__CONSTR_TYPE__CONSTR_PRIMARY ||
+                     c->contype == PG_QUERY__CONSTR_TYPE__CONSTR_UNIQUE ||
+                     c->contype == PG_QUERY__CONSTR_TYPE__CONSTR_EXCLUSION);
+    return NULL;
+}
+
+/* The index of a constraint is a new object in the table's schema. */
+static struct status *permit_command(struct ddl *d, const Sherd__V1__TableDesc *t,
+                                     PgQuery__AlterTableCmd *c)
+{
+    bool makes_index = false;
+    TRY(tree_each(&c->base, see_index, &makes_index));
+    TRY(makes_index ? permit_creation(d, t->schema_id) : NULL);
+    return tree_each(&c->base, see_name, d);
+}
+
 static struct status *permit_commands(struct ddl *d, const PgQuery__AlterTableStmt *s)
 {
     const Sherd__V1__TableDesc *t = peek_table(d, s->relation->schemaname, s->relation->relname);
@@ -165,7 +185,7 @@ static struct status *permit_commands(struct ddl *d, const PgQuery__AlterTableSt
                 other->subtype != PG_QUERY__ALTER_TABLE_TYPE__AT_DropColumn ||
                 (strcmp(other->name, added) != 0 && !column_is_generated(find_column(t, added)));
         }
-        TRY(is_skipped ? NULL : tree_each(&c->base, see_name, d));
+        TRY(is_skipped ? NULL : permit_command(d, t, c));
     }
     return NULL;
 }

@@ -18,6 +18,7 @@
 #include "analyze/parse/new_words.h"
 #include "analyze/view.h"
 #include "base/check.h"
+#include "ddl/access/access.h"
 #include "not_null.h"
 #include "temporary.h"
 #include "tuning.h"
@@ -68,6 +69,7 @@ static struct status *sequence_name(struct ddl *d, const Sherd__V1__TableDesc *t
 struct status *sequence_for(struct ddl *d, const Sherd__V1__TableDesc *t,
                             Sherd__V1__ColumnDesc *col, size_t n, PgQuery__Node **options)
 {
+    TRY(d->permit != NULL && !d->runs_own_statement ? permit_creation(d, t->schema_id) : NULL);
     uint32_t id;
     TRY(allocate_in_schema(d, t->schema_id, TEMPORARY_SEQUENCE, &id));
     Sherd__V1__SequenceDesc *q = ARENA_NEW(d->a, Sherd__V1__SequenceDesc);

@@ -281,3 +281,13 @@ DROP OWNED BY acc_ann, acc_rob, acc_staff
 DROP OWNED BY acc_own
 SELECT count(*) FROM pg_class WHERE relnamespace = 'public'::regnamespace
 DROP ROLE acc_own, acc_ann, acc_rob, acc_staff, acc_boss, acc_x
+-- The index of a constraint and the sequence of a column need CREATE on the schema.
+RESET ROLE; CREATE ROLE tenant; CREATE SCHEMA rented; GRANT USAGE ON SCHEMA rented TO tenant
+CREATE TABLE rented.t (a int NOT NULL); CREATE UNIQUE INDEX ready ON rented.t (a); ALTER TABLE rented.t OWNER TO tenant; SET ROLE tenant
+ALTER TABLE rented.t ADD PRIMARY KEY (a)
+ALTER TABLE rented.t ADD b int UNIQUE
+ALTER TABLE rented.t ADD b serial
+ALTER TABLE rented.t ALTER a ADD GENERATED ALWAYS AS IDENTITY
+ALTER TABLE rented.t ADD UNIQUE USING INDEX ready
+ALTER TABLE rented.t ALTER a TYPE bigint
+RESET ROLE; DROP TABLE rented.t; DROP SCHEMA rented; DROP ROLE tenant
