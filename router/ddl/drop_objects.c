@@ -9,6 +9,7 @@
 #include "drop_objects.h"
 
 #include "access/access.h"
+#include "access/extension_rights.h"
 #include "catalog/search_objects.h"
 #include "comment_kinds.h"
 #include "ddl/table/not_null.h"
@@ -334,6 +335,7 @@ static void delete_descriptor(struct ddl *d, const struct plan_env *env, struct 
     } else if (o.class == OBJECT_EXTENSION) {
         delete_key(d, extension_key(d, extension_with_id(env, o.id)));
         comments_forget_extension(d, extension_with_id(env, o.id));
+        acl_forget_extension(d, extension_with_id(env, o.id));
     } else {
         delete_key(d, key_id4(d, "schema/", o.id));
         ddl_delete(d, key_schema_name(d, env->database_id, schema_name(env->catalog, o.id)));

@@ -4,16 +4,16 @@
  */
 #include "extension.h"
 
-#include "analyze/strict_sql.h"
 #include "base/scoped.h"
+#include "branch_life.h"
 #include "catalog/extensions/extension_row_types.h"
+#include "catalog/extensions/spatial_unsupported.h"
 #include "catalog/names.h"
 #include "catalog/opclass.h"
 #include "catalog/routine.h"
-#include "branch_life.h"
-#include "catalog/extensions/spatial_unsupported.h"
 #include "cron_extension.h"
 #include "ddl/access/access.h"
+#include "ddl/access/extension_rights.h"
 #include "ddl/type/type.h"
 #include "drop_objects.h"
 #include "package/members.h"
@@ -168,34 +168,12 @@ static struct status *install(struct ddl *d, enum extension e, const char *schem
     TRY(ddl_allocate(d, 1, &x.id));
     ddl_must_not_exist(d, extension_key(d, &x));
     ddl_put(d, extension_key(d, &x), &x);
+    acl_give_extension(d, &x);
     comment_put(d, x.database_id, CLASS_PG_EXTENSION, x.id, def->comment);
     for (int i = 0; e == EXTENSION_TABLEFUNC && x.schema_id != 0 && i < EXTENSION_ROW_TYPES_MAX; i++) {
         TRY(create_row_type(d, &x, i));
     }
     return NULL;
-}
-
-/* PostgreSQL applies the defaults of the superuser who runs the script of an extension. */
-static struct status *warn_of_default_privileges(struct ddl *d, const char *name)
-{
-    const struct plan_env *env = &d->x->env;
-    const char *user = arena_strndup(d->a, env->user.data, env->user.len);
-    uint32_t creator = ddl_is_super(d) ? role_of_owner(d->catalog, user) : ROLE_FIRST;
-    const Sherd__V1__AccessDesc *defaults = catalog_access(
-        d->catalog, (struct access_id){ACL_DEFAULTS | ACL_FUNCTION, creator, 0, env->database_id});
-    struct acl list = acl_stored(d->a, defaults);
-    bool is_public = defaults == NULL;
-    for (int i = 0; i < list.n; i++) {
-        is_public |= list.v[i].grantee == 0;
-    }
-    if (is_public) {
-        return NULL;
-    }
-    struct status *warning = status_sql(
-        INVALID, "01000",
-        "default privileges do not apply to the built-in functions of extension \"%s\"", name);
-    return warn_unless_strict(
-        env, status_hint(warning, "To restrict a function, revoke EXECUTE on it from PUBLIC."));
 }
 
 /* Built-in extensions are trusted, and have one version. */
@@ -218,7 +196,6 @@ static struct status *create_built_in(struct ddl *d, enum extension e,
         uint32_t id = 0;
         TRY(extension_require(d, extension_def(def->required)->name, request, &id));
     }
-    TRY(warn_of_default_privileges(d, def->name));
     TRY(install(d, e, e == EXTENSION_PG_CRON ? "pg_catalog" : request->schema));
     TRY(ddl_apply(d));
     if (e == EXTENSION_POSTGIS) {

@@ -1,9 +1,12 @@
 /* Lists of privileges in a change, and how they follow their objects (analyze/acl.h has the ids). */
 #include "access.h"
+#include "extension_rights.h"
 
 #include "catalog/routine.h"
 #include "metadata/key_kinds.h"
 #include "schema/role_uses.h"
+#include "sql/expr.h"
+#include "sql/extension.h"
 
 #include <stdlib.h>
 
@@ -285,6 +288,25 @@ static void forget(struct ddl *d, struct access_id gone)
     }
 }
 
+static void give_defaults_of(struct ddl *d, const struct catalog *c, const struct acl_object *o,
+                             uint32_t creator, uint32_t schema)
+{
+    struct access_id id = {ACL_DEFAULTS | o->id.kind, creator, 0, o->id.database};
+    const Sherd__V1__AccessDesc *anywhere = catalog_access(c, id);
+    id.sub = schema;
+    struct acl here = acl_stored(d->a, schema != 0 ? catalog_access(c, id) : NULL);
+    if (anywhere == NULL && here.n == 0) {
+        return;
+    }
+    struct acl list = anywhere != NULL ? acl_stored(d->a, anywhere) : acl_get(d->a, c, o);
+    for (int i = 0; i < here.n; i++) {
+        acl_add(d->a, &list, here.v[i]);
+    }
+    list = acl_passed(d->a, list, creator, o->owner);
+    acl_sort(list);
+    acl_put(d, o->id, list);
+}
+
 static void give_defaults(struct ddl *d, const struct catalog *next, const struct acl_object *o)
 {
     uint32_t kind = o->id.kind;
@@ -293,21 +315,33 @@ static void give_defaults(struct ddl *d, const struct catalog *next, const struc
                       : kind == ACL_TYPE     ? catalog_type_by_id(next, o->id.object)->schema_id
                       : kind == ACL_FUNCTION ? catalog_routine_by_id(next, o->id.object)->schema_id
                                              : 0;
-    struct access_id id = {ACL_DEFAULTS | kind, o->owner, 0, o->id.database};
-    const Sherd__V1__AccessDesc *anywhere = catalog_access(next, id);
-    id.sub = schema;
-    struct acl here = acl_stored(d->a, schema != 0 ? catalog_access(next, id) : NULL);
-    bool is_temporary =
-        kind == ACL_SCHEMA && catalog_schema_by_id(next, o->id.object)->temp_node != 0;
-    if ((anywhere == NULL && here.n == 0) || is_temporary) {
-        return;
+    if (kind != ACL_SCHEMA || catalog_schema_by_id(next, o->id.object)->temp_node == 0) {
+        give_defaults_of(d, next, o, o->owner, schema);
     }
-    struct acl list = anywhere != NULL ? acl_stored(d->a, anywhere) : acl_get(d->a, next, o);
-    for (int i = 0; i < here.n; i++) {
-        acl_add(d->a, &list, here.v[i]);
+}
+
+void acl_give_extension(struct ddl *d, const Sherd__V1__ExtensionDesc *x)
+{
+    /* PostgreSQL applies the defaults of the superuser who runs the script of an extension. */
+    uint32_t creator = ddl_is_super(d) ? role_of_owner(d->catalog, x->owner) : ROLE_FIRST;
+    enum extension e = extension_named(x->name);
+    for (size_t i = 0; i < func_count(); i++) {
+        if (extension_of(func_at(i)->id) == e) {
+            struct acl_object o = acl_of(d->catalog, x->database_id, ACL_FUNCTION, func_at(i)->id);
+            give_defaults_of(d, d->catalog, &o, creator, x->schema_id);
+        }
     }
-    acl_sort(list);
-    acl_put(d, o->id, list);
+}
+
+void acl_forget_extension(struct ddl *d, const Sherd__V1__ExtensionDesc *x)
+{
+    enum extension e = extension_named(x->name);
+    for (size_t i = 0; e != EXTENSION_NONE && i < func_count(); i++) {
+        struct access_id id = {ACL_FUNCTION, func_at(i)->id, 0, x->database_id};
+        if (extension_of(id.object) == e && catalog_access(d->catalog, id) != NULL) {
+            access_delete(d, id);
+        }
+    }
 }
 
 struct acl acl_passed(struct arena *a, struct acl list, uint32_t from, uint32_t to)

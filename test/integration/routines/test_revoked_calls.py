@@ -322,9 +322,10 @@ def check_row_filter(ours):
 
 def check_extension_defaults(ours):
     query(ours.conn, "CREATE EXTENSION citext; ALTER DEFAULT PRIVILEGES REVOKE EXECUTE ON FUNCTIONS FROM PUBLIC; CREATE EXTENSION hstore")
-    warnings = [n for n in ours.conn.notices if "default privileges do not apply" in n]
-    expect(len(warnings) == 1 and "hstore" in warnings[0], f"warnings: {warnings}")
-    expect(ours.attempt("sherd", "SET sherd.strict_sql = on; CREATE EXTENSION pgcrypto") == "0A000", "strict default privileges")
+    old, new = "SELECT 'a'::citext = 'A'", "SELECT akeys('a=>1')"
+    expect([ours.attempt("other", sql) for sql in (old, new)] == ["ok", "42501"], "default privileges of a new extension")
+    query(ours.conn, "DROP EXTENSION hstore; ALTER DEFAULT PRIVILEGES GRANT EXECUTE ON FUNCTIONS TO PUBLIC; CREATE EXTENSION hstore")
+    expect(ours.attempt("other", new) == "ok", "the privileges of a dropped extension have stayed")
 
 
 def main():
