@@ -14,7 +14,6 @@
 #include "ddl/type/type.h"
 #include "router_internal.h"
 
-#include "analyze/strict_sql.h"
 #include "base/check.h"
 #include "catalog/covering.h"
 #include "catalog/routine.h"
@@ -438,11 +437,12 @@ static struct status *foreign_key(struct ddl *d, Sherd__V1__TableDesc *t,
     TRY(foreign_types_fit(d, t, ref, &k));
     TRY(set_columns(d, t, c, &k));
     if ((t->triggers_disabled || ref->triggers_disabled) && !constraint_has(c, MARK_NOT_ENFORCED)) {
-        struct status *st =
-            status_sql(INVALID, "01000",
-                       "writes to table \"%s\" ignore foreign key \"%s\" until ENABLE TRIGGER ALL",
-                       t->triggers_disabled ? t->name : ref->name, k.name);
-        TRY(warn_unless_strict(&d->x->env, st));
+        return status_hint(
+            status_sql(
+                INVALID, "55000",
+                "cannot add foreign key \"%s\" while the triggers of table \"%s\" are disabled",
+                k.name, t->triggers_disabled ? t->name : ref->name),
+            "Writes would ignore the key. Run ALTER TABLE ... ENABLE TRIGGER ALL first.");
     }
     uint32_t oid;
     TRY(allocate_in_schema(d, t->schema_id, TEMPORARY_PART, &oid));

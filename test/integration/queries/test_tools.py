@@ -364,17 +364,18 @@ def surprises_warn(one, _):
                       ("ALTER PUBLICATION few SET (publish = 'insert')", None),
                       ("ALTER PUBLICATION few SET (publish = 'insert, delete')", b"has left out"),
                       ("CREATE TABLE lax (a int PRIMARY KEY REFERENCES lax); ALTER TABLE lax DISABLE TRIGGER ALL", None),
-                      ("CREATE TABLE under_lax (a int PRIMARY KEY REFERENCES lax)", b'"lax" ignore foreign key'),
-                      ("ALTER TABLE lax ADD b int REFERENCES under_lax", b'"lax" ignore foreign key'),
                       ("SELECT FROM pg_class WHERE relname = 'lax' FOR UPDATE", b"locks no rows"),
                       ("SELECT FROM pg_tables FOR SHARE", b"locks no rows"), ("SELECT FROM pg_settings FOR UPDATE", None),
                       ("SELECT FROM lax, pg_class FOR UPDATE OF lax", None),
                       ("SELECT (v).b < (v).c FROM holder", b"which collation")):
         said = [body for kind, body in one.query(sql) if kind in b"NE"]
         expect(bool(said) == bool(text) and all(b"WARNING" in body and text in body for body in said), f"{sql}: {said}")
+    one.rows("CREATE TABLE firm (a int PRIMARY KEY)")
+    for sql in "CREATE TABLE under_lax (a int REFERENCES lax)", "ALTER TABLE lax ADD b int REFERENCES firm":
+        refuses(one, sql, "55000")
     one.rows("CREATE TABLE part (n int); CREATE TABLE whole (p part PRIMARY KEY); SET sherd.strict_sql = on")
     for sql in ("CREATE VIEW slim AS SELECT a, xmin AS v FROM mixed", "SELECT (v).a ~ 'x' FROM holder", "TABLE pg_type FOR UPDATE",
-                "ALTER TABLE part ADD t text COLLATE blind", "ALTER TABLE lax ADD FOREIGN KEY (a) REFERENCES under_lax"):
+                "ALTER TABLE part ADD t text COLLATE blind",):
         expect(any(kind == b"E" and b"sherd.strict_sql" in body for kind, body in one.query(sql)), sql)
 
 
