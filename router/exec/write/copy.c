@@ -136,6 +136,9 @@ static struct status *copy_from(struct analyzer *z, const PgQuery__CopyStmt *s,
             status_sql(INVALID, "42809", "cannot copy to view \"%s\"", s->relation->relname),
             "To enable copying to a view, provide an INSTEAD OF INSERT trigger.");
     }
+    if (t->materialized != 0) {
+        return status_sql(INVALID, "42809", "cannot copy to materialized view \"%s\"", t->name);
+    }
     struct copy_target *ct = ARENA_NEW(z->a, struct copy_target);
     ct->arena = z->a;
     ct->table = t;

@@ -297,6 +297,7 @@ static struct status *copy_from(struct fiber *f, struct session *s, const struct
     c.starts = mem_alloc((size_t)(SHOWN_MAX + 1) * ROWS_PER_INSERT);
     new_batch(&c);
     exec->checked_rights = plan_rights(copy_plan(target));
+    bool is_header_checked = false;
     struct status *st = copy_begin(f, target, exec);
     while (st == NULL) {
         struct slice piece;
@@ -314,8 +315,15 @@ static struct status *copy_from(struct fiber *f, struct session *s, const struct
             break;
         }
         st = take_piece(f, &c, piece);
+        if (st == NULL && !is_header_checked && c.sample.len == sizeof(c.sample.bytes)) {
+            is_header_checked = true;
+            st = copy_check_header(spec, &c.sample);
+        }
     }
     st = copy_add_hint(&c.reader, &c.sample, st);
+    if (st == NULL && !is_header_checked) {
+        st = copy_check_header(spec, &c.sample);
+    }
     if (st == NULL) {
         st = flush_batch(f, &c);
     }
@@ -327,10 +335,6 @@ static struct status *copy_from(struct fiber *f, struct session *s, const struct
             "NOTICE");
     }
     st = copy_finish(f, target, st);
-    struct status *warning = st == NULL ? copy_header_warning(spec, &c.sample) : NULL;
-    if (warning != NULL) {
-        session_notice(s, warning, "WARNING");
-    }
     copy_reader_deinit(&c.reader);
     encoding_close(own);
     buf_deinit(&c.rest);

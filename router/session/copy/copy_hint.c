@@ -217,7 +217,7 @@ struct status *copy_add_hint(const struct copy_reader *r, const struct copy_samp
                         : st;
 }
 
-struct status *copy_header_warning(const struct copy_spec *spec, const struct copy_sample *sample)
+struct status *copy_check_header(const struct copy_spec *spec, const struct copy_sample *sample)
 {
     if (!spec->is_csv || spec->header == COPY_HEADER_NONE) {
         return NULL;
@@ -228,8 +228,8 @@ struct status *copy_header_warning(const struct copy_spec *spec, const struct co
     if (hint.len > 0) {
         explain_lines_above(found, &hint);
         return status_hint(
-            status_sql(INVALID, "01000",
-                       "the fields were not loaded into the columns that line %d names",
+            status_sql(INVALID, "22P04",
+                       "the fields would not be loaded into the columns that line %d names",
                        found.first_line),
             "%.*s", (int)hint.len - 1, (const char *)hint.data + 1);
     }
@@ -238,7 +238,7 @@ struct status *copy_header_warning(const struct copy_spec *spec, const struct co
     }
     explain_lines_above(found, &hint);
     return status_hint(
-        status_sql(INVALID, "01000", "line %d names the columns, but was loaded as a row",
+        status_sql(INVALID, "22P04", "line %d names the columns, but would be loaded as a row",
                    found.first_line),
         "HEADER skips only the first line.%.*s", (int)hint.len, (const char *)hint.data);
 }

@@ -73,10 +73,10 @@ def csv_errors_name_the_cause(s):
     for data in (b"1,apple\nx,pear\n", b"1,apple\n2;pear\n", b"1,\n2,pear\nx,plum\n", b"1,apple\nx,\n", b"name,name\n"):
         expect("HINT" not in load(1, data), f"a hint that misleads, for {data}")
     expect(load(0, b"id,name\n1,apple\n", ", HEADER") == "", "a sound file must load in silence")
-    expect_text(load(0, b"Words,\nid,name\n1,apple\n", ", HEADER", "words"), "WARNING:  line 2 names the columns, but was loaded as a row")
-    expect_text(load(0, b"name,id\napple,1\n", ", HEADER", "words"),
-                "WARNING:  the fields were not loaded into the columns that line 1 names")
-    expect(load(0, b"name,id\napple,1\n", ", HEADER", "words (name, id)") == "", "a list of columns must end the warning")
+    expect_text(load(1, b"Words,\nid,name\n1,apple\n", ", HEADER", "words"), "line 2 names the columns, but would be loaded as a row")
+    for rows in 1, 1000:
+        expect_text(load(1, b"name,id\n" + b"apple,1\n" * rows, ", HEADER", "words"), "not be loaded into the columns that line 1 names")
+    expect(load(0, b"name,id\napple,1\n", ", HEADER", "words (name, id)") == "", "a list of columns must end the error")
 
 
 def secrets_may_have_a_byte_order_mark(s):

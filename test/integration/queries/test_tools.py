@@ -370,7 +370,8 @@ def surprises_warn(one, _):
                       ("SELECT (v).b < (v).c FROM holder", b"which collation")):
         said = [body for kind, body in one.query(sql) if kind in b"NE"]
         expect(bool(said) == bool(text) and all(b"WARNING" in body and text in body for body in said), f"{sql}: {said}")
-    one.rows("CREATE TABLE firm (a int PRIMARY KEY)")
+    one.rows("CREATE TABLE firm (a int PRIMARY KEY); CREATE MATERIALIZED VIEW frozen AS TABLE firm")
+    refuses(one, "COPY frozen FROM STDIN", "42809")
     for sql in "CREATE TABLE under_lax (a int REFERENCES lax)", "ALTER TABLE lax ADD b int REFERENCES firm":
         refuses(one, sql, "55000")
     one.rows("CREATE TABLE part (n int); CREATE TABLE whole (p part PRIMARY KEY); SET sherd.strict_sql = on")
