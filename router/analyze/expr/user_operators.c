@@ -277,22 +277,8 @@ bool user_operator_is_implied(struct analyzer *z, const char *symbol, struct exp
                               struct expr *right)
 {
     const Sherd__V1__RoutineDesc *d = NULL;
-    if (status_consume(resolve(z, symbol, (struct expr *[]){left, right}, 2, -1, &d)) ||
-        d == NULL) {
-        return false;
-    }
-    if (z->env->literals == NULL || !z->env->literals->binds_calls) {
-        return true;
-    }
-    /* A stored text has no place to name the operator, and earlier releases accepted it. */
-    env_notice(z->env,
-               status_hint(
-                   status_sql(INVALID, "01000",
-                              "a definition does not use a user's operator %s unless it is written",
-                              symbol),
-                   "Write the operator in place of IN."),
-               "WARNING");
-    return false;
+    return !status_consume(resolve(z, symbol, (struct expr *[]){left, right}, 2, -1, &d)) &&
+           d != NULL;
 }
 
 /* The array's elements are passed to the function one by one, so it is never inlined. */

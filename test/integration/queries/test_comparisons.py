@@ -103,7 +103,9 @@ def check_operator_of_domains(w):
     assert refused[:5] == "0A000" and checked[:5] == "23514", (refused, checked)
     w.rows("CREATE DOMAIN word AS text; CREATE FUNCTION alike(word, word) RETURNS bool RETURN lower($1) = lower($2);"
            "CREATE OPERATOR = (LEFTARG = word, RIGHTARG = word, FUNCTION = alike)")
-    for answer in answers(w, ["SELECT 'a'::word = ANY (ARRAY['A'::word])", "SELECT 'a'::word IN ('A'::word, 'b'::word)"]):
+    for answer in answers(w, ["SELECT 'a'::word = ANY (ARRAY['A'::word])", "SELECT 'a'::word IN ('A'::word, 'b'::word)",
+                              "CREATE TABLE spelled (a word, b word, CHECK (a IN (b, b)))",
+                              "CREATE VIEW spelled AS SELECT a IN (b, b) FROM (SELECT 'a'::word a, 'A'::word b) s"]):
         assert answer[:5] == "0A000", answer
     assert w.rows("SELECT 'a'::word = ANY (SELECT unnest(ARRAY['A'])::word)")[0][0] == "t"
 
