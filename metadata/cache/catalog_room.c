@@ -69,7 +69,7 @@ uint64_t catalog_key_bytes(struct slice key, struct slice value)
     return (keys * BYTES_PER_KEY) + bytes + (bytes / ALLOCATOR_PARTS);
 }
 
-struct status *catalog_size_warning(void)
+struct status *catalog_check_size(void)
 {
     uint64_t limit = mem_limit();
     uint64_t size = catalog_memory_size();
@@ -77,9 +77,9 @@ struct status *catalog_size_warning(void)
     if (limit == 0 || size / MB < SMALL_MB || size + spare <= limit) {
         return NULL;
     }
-    return status_sql(LIMIT, "01000",
+    return status_sql(LIMIT, "53200",
                       "the catalog takes %" PRIu64 " MB of this node's %" PRIu64
-                      " MB, so statements and restores may run out of memory; raise node.memory_mb",
+                      " MB, so a larger one might not be restored; raise node.memory_mb",
                       size / MB, limit / MB);
 }
 

@@ -5,9 +5,9 @@
  */
 #include "select.h"
 
+#include "analyze/refusal.h"
 #include "analyze/rel_facts.h"
 #include "analyze/rights.h"
-#include "analyze/strict_sql.h"
 #include "catalog/system.h"
 
 struct locking {
@@ -22,12 +22,11 @@ static struct status *not_with(const struct locking *l, const char *what)
 }
 
 /* The rows of a catalog are computed, so there is nothing to lock. */
-static struct status *warn_of_catalog(struct analyzer *z, const struct locking *l,
-                                      const struct system_table *t)
+static struct status *refuse_catalog(const struct locking *l, const struct system_table *t)
 {
-    struct status *st =
-        status_sql(INVALID, "01000", "%s locks no rows of system catalog \"%s\"", l->name, t->name);
-    return warn_unless_strict(z->env, status_hint(st, "Use LOCK TABLE or an advisory lock."));
+    return status_hint(
+        status_new(UNSUPPORTED, "%s cannot be applied to system catalog \"%s\"", l->name, t->name),
+        "Name the other tables with OF, or use LOCK TABLE or an advisory lock.");
 }
 
 /* A table that cannot be locked above an outer join must not skip rows below it, because the join
@@ -58,7 +57,7 @@ static struct status *lock_node(struct analyzer *z, const struct locking *l, str
         break;
     case REL_SYSTEM: /* PostgreSQL does not lock the rows of settings or activity either. */
         if (system_table_shows_catalog(r->system) || system_table_kind(r->system) == 'r') {
-            TRY(warn_of_catalog(z, l, r->system));
+            TRY(refuse_use(z->env, refuse_catalog(l, r->system)));
         }
         break;
     case REL_LIMIT: /* of a sub-select: rows that SKIP LOCKED leaves out do not count */

@@ -299,7 +299,6 @@ struct query {
     bool reads_transitions;   /* it names a transition table of the running trigger */
     bool wants_values;        /* a literal means something else than a parameter of its type */
     bool assumes_default_io;  /* shards print or read values for it, with the default settings */
-    bool has_declared_collations; /* see collate_declared() */
     bool notifies;            /* calls pg_notify() */
     bool shows_catalog;       /* by a system relation */
     bool needs_lease;         /* it uses descriptors that no shard fences: schema/catalog_lease.h */

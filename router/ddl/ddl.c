@@ -20,7 +20,6 @@
 #include "schema/role_uses.h"
 
 #include "analyze/analyze.h"
-#include "analyze/strict_sql.h"
 #include "catalog/fields.h"
 #include "catalog/names.h"
 #include "catalog/search_path.h"
@@ -664,13 +663,12 @@ static bool needs_database(const PgQuery__Node *n)
 }
 
 /* Only CREATE is checked, so that a full node can still be altered and emptied. */
-static struct status *warn_of_full_catalog(const struct ddl *d, const PgQuery__Node *n)
+static struct status *check_room_to_create(const struct ddl *d, const PgQuery__Node *n)
 {
     bool is_create = n->node_case == PG_QUERY__NODE__NODE_CREATE_TABLE_AS_STMT ||
                      n->node_case == PG_QUERY__NODE__NODE_SELECT_STMT || /* SELECT INTO */
                      (d->tag != NULL && strncmp(d->tag, "CREATE", strlen("CREATE")) == 0);
-    struct status *warning = is_create && !temporary_is_all(d->x, n) ? catalog_size_warning() : NULL;
-    return warning != NULL ? warn_unless_strict(&d->x->env, warning) : NULL;
+    return is_create && !temporary_is_all(d->x, n) ? catalog_check_size() : NULL;
 }
 
 /* The triggers of ddl_command_start fire once, so what they change lies before the mark to which a
@@ -690,7 +688,7 @@ static struct status *run_with_events(struct ddl *d, bool is_first, int *io_mark
         TRY(check_database_exists(d));
     }
     if (is_first) {
-        TRY(warn_of_full_catalog(d, n));
+        TRY(check_room_to_create(d, n));
         struct status *st = ddl_events_start(d, n);
         d->has_rows |= st != NULL;
         TRY(st);

@@ -62,7 +62,7 @@ uint64_t catalog_reserved_mb(const struct meta_client *c);
  * do not answer are not considered. */
 struct status *catalog_check_memory(struct fiber *f, struct meta_client *c,
                                     uint64_t mb) STATUS_MUST_CHECK;
-/* A warning if the catalog is so large that a node of this size might not restore it; otherwise NULL. */
-struct status *catalog_size_warning(void) STATUS_MUST_CHECK;
+/* Fails with 53200 if the catalog is so large that a node of this size might not restore it. */
+struct status *catalog_check_size(void) STATUS_MUST_CHECK;
 
 #endif

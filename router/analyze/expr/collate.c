@@ -6,7 +6,7 @@
 #include "catalog/collation.h"
 
 #include "analyze/execute_right.h"
-#include "analyze/strict_sql.h"
+#include "analyze/refusal.h"
 #include "analyze/type_usage.h"
 #include "catalog/routine.h"
 #include "collate.h"
@@ -194,7 +194,6 @@ struct expr *collate_variable(struct analyzer *z, struct expr *e, uint32_t colla
     if (of_type == 0) {
         return e;
     }
-    z->q->has_declared_collations |= wanted != of_type;
     const Sherd__V1__TypeDesc *made =
         type_is_user(wanted) ? collation_get(z->env, z->a, wanted).made : NULL;
     if (made != NULL) {
@@ -507,18 +506,6 @@ static struct status *equality_of(struct analyzer *z, const struct expr *e, cons
     return *out != NULL && collator_orders(e->args[0]->type) ? collator_check(*out) : NULL;
 }
 
-/* Turns the error into a warning where earlier releases raised none: see collate_declared(). */
-static struct status *tolerate(struct analyzer *z, struct status *st)
-{
-    if (st == NULL || !z->q->has_declared_collations) {
-        return st;
-    }
-    struct status *warning = status_sql(INVALID, "01000", "%s", st->message);
-    status_free(st);
-    return warn_unless_strict(
-        z->env, status_hint(warning, "The default collation is used. Choose one with COLLATE."));
-}
-
 static struct status *check_search(struct analyzer *z, const struct expr *e)
 {
     const char *search = search_of(e), *locale = NULL;
@@ -531,7 +518,7 @@ static struct status *check_search(struct analyzer *z, const struct expr *e)
 
 struct status *collate_check_search(struct analyzer *z, const struct expr *e)
 {
-    return tolerate(z, check_search(z, e));
+    return refuse_use(z->env, check_search(z, e));
 }
 
 static bool looks_for_elements(const struct expr *e)
@@ -636,9 +623,9 @@ struct status *collate_node(struct analyzer *z, struct expr **io)
     if (collation == 0 && !is_within) {
         return NULL;
     }
-    if (collation == COLLATION_CONFLICT && z->q->has_declared_collations) {
+    if (collation == COLLATION_CONFLICT && is_only_inspected(z->env)) {
         (*io)->collation = type_collation(e->type);
-        return tolerate(z, undetermined("an expression"));
+        return NULL;
     }
     const struct func_def *written = e->func;
     bool may_be_nondeterministic =
@@ -651,9 +638,8 @@ struct status *collate_node(struct analyzer *z, struct expr **io)
     } else if (is_call && strcmp(e->func->name, "hashtext") == 0 && !z->env->is_stored_text &&
                collation_equates_by(z->env->catalog, TYPE_TEXT, collation) != NULL) {
         struct status *st =
-            status_sql(INVALID, "01000", "hashtext() ignores a nondeterministic collation");
-        st = status_hint(st, "Use hashtextextended(), or write COLLATE \"C\" to hash the bytes.");
-        TRY(warn_unless_strict(z->env, st));
+            status_new(UNSUPPORTED, "nondeterministic collations are not supported for hashtext()");
+        return status_hint(st, "Use hashtextextended(), or write COLLATE \"C\" to hash the bytes.");
     } else if (e->kind == EXPR_GREATEST || (e->func != NULL && is_ordering(e->func->op)) ||
                (is_call && order_function(z, e->func) != 0)) {
         TRY(order_in(z, collation, io));

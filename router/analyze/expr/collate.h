@@ -31,10 +31,8 @@ struct expr *collate_as(struct analyzer *z, struct expr *e, uint32_t collation);
 uint32_t collation_of_domain(const struct catalog *c, type_oid domain);
 uint32_t collation_of_field(const struct catalog *c, const Sherd__V1__TypeDesc *t, size_t ordinal);
 /* Gives a field, or the value of a domain, the collation that it was declared with; 0 changes nothing.
- * Releases up to 0.6.0 ignored these collations, which has two consequences:
- * - Keys under the legacy rules (catalog/text_rules.h) ignore them, because their values are stored.
- * - A statement that has one is not refused for a search under a nondeterministic collation, or for
- *   two collations in conflict. Those operations use the default collation, with a warning. */
+ * Keys under the legacy rules (catalog/text_rules.h) ignore these collations, because their values are
+ * stored. */
 struct expr *collate_declared(struct analyzer *z, struct expr *e, uint32_t collation);
 /* Gives the value of a routine's parameter or variable its collation; 0: that of the type. That may
  * come from a field, so the second rule above applies too. */

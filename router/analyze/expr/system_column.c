@@ -12,7 +12,7 @@
  */
 #include "system_column.h"
 
-#include "analyze/strict_sql.h"
+#include "analyze/refusal.h"
 #include "catalog/inherit.h"
 #include "catalog/system.h"
 #include "late_call.h"
@@ -145,11 +145,12 @@ static struct status *row_version_of(struct analyzer *z, struct scope *sc, struc
     }
     if (has_unread && z->view_depth == 0 && z->env->literals != NULL &&
         z->env->literals->binds_calls) {
-        struct status *st =
-            status_sql(INVALID, "01000", "xmin is a hash of all columns of \"%s\"", it->name);
-        st = status_detail(st, "Whoever reads it can test guesses about any columns that this "
-                               "definition leaves out.");
-        TRY(warn_unless_strict(z->env, st));
+        struct status *st = status_new(
+            UNSUPPORTED, "a definition cannot use xmin without all columns of \"%s\"", it->name);
+        st = status_detail(st, "xmin is a hash of the row, so whoever reads it can test guesses "
+                               "about the other columns.");
+        TRY(refuse_use(z->env,
+                       status_hint(st, "List xmin after all columns, or use a version column.")));
     }
     scope_outer(z, sc, owner, var);
     *out = query_column(z->q, var);

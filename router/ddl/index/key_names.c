@@ -3,7 +3,6 @@
 
 #include "analyze/analyze.h"
 #include "analyze/expr/row_collation.h"
-#include "analyze/strict_sql.h"
 #include "base/scoped.h"
 #include "catalog/acl.h"
 #include "catalog/catalog_names.h"
@@ -192,15 +191,15 @@ static struct status *follow_fields(struct ddl *d, const struct catalog *before,
             continue;
         }
         if (ix->primary) {
-            struct status *st = status_sql(
-                INVALID, "01000",
-                "the primary key of \"%s\" ignores the collation of the new field", t->name);
-            TRY(warn_unless_strict(&d->x->env, status_hint(st, "Drop the key, and add it again.")));
-        } else {
-            ddl_notice(d, "rebuilding index \"%s\" for the collation of a field", ix->name);
-            TRY(reindex_table(d, t, ix, (struct reindex_options){0}));
-            t = table_now(d, id);
+            return status_hint(
+                status_new(UNSUPPORTED,
+                           "the primary key of \"%s\" would ignore the collation of the new field",
+                           t->name),
+                "Drop the key, add the field, and add the key again.");
         }
+        ddl_notice(d, "rebuilding index \"%s\" for the collation of a field", ix->name);
+        TRY(reindex_table(d, t, ix, (struct reindex_options){0}));
+        t = table_now(d, id);
     }
     return NULL;
 }

@@ -2,7 +2,6 @@
 #include "fill_snapshot.h"
 
 #include "alter.h"
-#include "analyze/strict_sql.h"
 #include "base/scoped.h"
 #include "base/turn.h"
 #include "catalog/inherit.h"
@@ -302,20 +301,6 @@ static struct status *check_table(struct fill_check *x, const Sherd__V1__TableDe
     return lacks_data ? refuse(x, t) : NULL;
 }
 
-/* Under sherd.strict_sql the error is 40001, because a retry succeeds. */
-static struct status *warn(struct ddl *d, const Sherd__V1__TableDesc *t)
-{
-    struct status *warning = status_hint(
-        status_sql(
-            INVALID, "01000",
-            "the result lacks any data that a schema change has moved into table \"%s\" after "
-            "the transaction's snapshot",
-            t->name),
-        "If data was moved, run the statement again in a new transaction.");
-    bool is_strict = status_consume(warn_unless_strict(&d->x->env, warning));
-    return is_strict ? table_changed_after_snapshot(t) : NULL;
-}
-
 struct status *fill_snapshot_check(struct ddl *d, struct plan *p)
 {
     SCOPED_ARENA(a);
@@ -338,5 +323,5 @@ struct status *fill_snapshot_check(struct ddl *d, struct plan *p)
             TRY(stray_rows_check(d->f, &d->x->env, txn, d->schema, t));
         }
     }
-    return x.doubtful != NULL ? warn(d, x.doubtful) : NULL;
+    return x.doubtful != NULL ? table_changed_after_snapshot(x.doubtful) : NULL;
 }

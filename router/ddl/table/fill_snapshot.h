@@ -1,7 +1,7 @@
 /*
  * At REPEATABLE READ, CREATE TABLE AS and REFRESH read the rows of the snapshot through the present
  * definitions, as in PostgreSQL. They fail where a schema change has rewritten data that they read.
- * They warn where newer data may be either moved or new, as in a table or column that may have replaced
+ * They also fail where newer data may be either moved or new, as in a table or column that may have replaced
  * another one.
  *
  * The rows decide that. The catalog history, if it reaches back to the snapshot, says where to look.

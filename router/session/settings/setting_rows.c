@@ -347,7 +347,6 @@ static const struct setting_def defs[] = {
     MEMORY("sherd.storage_quota", "0", "MB", 0, WORKS("integration/operations/test_quota.py")),
     BOOL("sherd.strict_placement", "off", WORKS("integration/nodes/test_region_rules.py")),
     BOOL("sherd.strict_replication", "off", WORKS("integration/streams/test_slots.py")),
-    BOOL("sherd.strict_sql", "off", WORKS("integration/queries/test_tools.py")),
     BOOL("sherd.use_indexes", "on", WORKS("integration/queries/test_switches.py")),
     FIXED("ssl", "off"),
     FIXED("ssl_library", "OpenSSL"),

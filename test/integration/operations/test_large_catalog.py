@@ -444,29 +444,27 @@ def standby(source, args):
 
 
 def full(_, args):
-    """A node that warns of its catalog can be backed up, verified, tried, followed and emptied, and one of its size restores it."""
+    """A node whose catalog is full can be backed up, verified, tried, followed and emptied, and one of its size restores it."""
     values = {**args.values, **SMALL_STORES, "node.memory_mb": args.full_mb, "sql.session_memory_mb": 64}
     filled = argparse.Namespace(**{**vars(args), "values": values, "dir": f"{args.dir}/full", "each": 0, "databases": 1})
     with PatientServer(values=values) as source:
         query(source.start().connect(), "CREATE DATABASE d1")
         size = fresh_metric(source, "sherd_catalog_bytes")
         with contextlib.closing(source.connect("d1")) as conn:
-            query(conn, "SET sherd.strict_sql = on")
             for batch in 10, 1:
-                with contextlib.suppress(psycopg2.errors.FeatureNotSupported):
+                with contextlib.suppress(psycopg2.errors.OutOfMemory):
                     while True:
                         expect(filled.each < 100 * args.full_mb, "no table is refused")
                         query(conn, definitions(range(filled.each, filled.each + batch), "", args.stride))
                         filled.each += batch
-            query(conn, "ALTER TABLE t0 ADD CHECK (id > 0); CREATE TEMPORARY TABLE scratch (id int); RESET sherd.strict_sql")
-            query(source.connect(), "CREATE TABLE small (id int)")
+            query(conn, "ALTER TABLE t0 ADD CHECK (id > 0); CREATE TEMPORARY TABLE scratch (id int)")
             for statement in "CREATE TABLE more (id serial)", "SELECT 1 AS id INTO most", "CREATE DATABASE twig TEMPLATE sherd":
-                conn.notices.clear()
-                query(conn, statement)
-                expect(sum("raise node.memory_mb" in n for n in conn.notices) == 1, f"{statement}: {conn.notices}")
-            query(conn, "DROP TABLE more, most")
-            query(conn, "DROP DATABASE twig")
-            query(source.connect(), "DROP TABLE small")
+                try:
+                    query(conn, statement)
+                except psycopg2.errors.OutOfMemory as e:
+                    expect("raise node.memory_mb" in str(e), f"{statement}: {e}")
+                else:
+                    expect(False, f"a full node accepts {statement}")
         print(f"{args.full_mb} MB hold {filled.each} tables", flush=True)
         expect(filled.each > 40 * args.full_mb, "a table is refused too early")
         restore(source, filled)
@@ -481,7 +479,7 @@ def full(_, args):
                 await_catalog_size(source, size)
             await_catalog_size(other, size)
         await_that(lambda: time.sleep(0.5) or can_allocate(source, 20), "free memory", 300)
-        query(source.connect(), "SET sherd.strict_sql = on; CREATE TABLE again (id int)")
+        query(source.connect(), "CREATE TABLE again (id int)")
 
 
 CASES = {"restore": restore, "standby": standby, "branch": branch, "failover": failover, "cancel": cancel, "trial": trial,

@@ -354,30 +354,27 @@ def surprises_warn(one, _):
                 CREATE TABLE mixed (a text COLLATE blind, b text COLLATE "de-x-icu", c text COLLATE "sv-x-icu");
                 CREATE TABLE holder (v mixed); CREATE EXTENSION IF NOT EXISTS citext; CREATE ROLE named;
                 CREATE TYPE boss AS (u regrole); CREATE TABLE refers (u regrole, r regclass, n boss); CREATE PUBLICATION few""")
-    for sql, text in (("CREATE VIEW narrow AS SELECT a, xmin AS v FROM mixed", b"hash of all columns"), ("TABLE narrow", None),
-                      ("CREATE VIEW wide AS SELECT *, xmin AS v FROM mixed", None), ("SELECT xmin FROM mixed", None),
-                      ("SELECT (v).a LIKE 'x%' FROM holder", b"not supported for LIKE"), ("SELECT (v).b LIKE 'x%' FROM holder", None),
-                      ("SELECT hashtext(a) FROM mixed", b"hashtext"), ("SELECT hashtext(b) FROM mixed", None),
+    for sql, text in (("CREATE VIEW wide AS SELECT *, xmin AS v FROM mixed", None), ("SELECT xmin FROM mixed", None),
+                      ("SELECT (v).b LIKE 'x%', (v).b || (v).c FROM holder", None), ("SELECT hashtext(b) FROM mixed", None),
                       ("CREATE TABLE folded (v citext COLLATE blind UNIQUE)", b"unique key ignores"),
                       ("CREATE INDEX ON refers (u) WHERE n = '(named)'::boss", None),
                       ("CREATE INDEX ON refers (u) WHERE r = 'mixed'::regclass", None),
                       ("ALTER PUBLICATION few SET (publish = 'insert')", None),
                       ("ALTER PUBLICATION few SET (publish = 'insert, delete')", b"has left out"),
                       ("CREATE TABLE lax (a int PRIMARY KEY REFERENCES lax); ALTER TABLE lax DISABLE TRIGGER ALL", None),
-                      ("SELECT FROM pg_class WHERE relname = 'lax' FOR UPDATE", b"locks no rows"),
-                      ("SELECT FROM pg_tables FOR SHARE", b"locks no rows"), ("SELECT FROM pg_settings FOR UPDATE", None),
-                      ("SELECT FROM lax, pg_class FOR UPDATE OF lax", None),
-                      ("SELECT (v).b < (v).c FROM holder", b"which collation")):
+                      ("SELECT FROM pg_settings FOR UPDATE", None), ("SELECT FROM lax, pg_class FOR UPDATE OF lax", None)):
         said = [body for kind, body in one.query(sql) if kind in b"NE"]
         expect(bool(said) == bool(text) and all(b"WARNING" in body and text in body for body in said), f"{sql}: {said}")
     one.rows("CREATE TABLE firm (a int PRIMARY KEY); CREATE MATERIALIZED VIEW frozen AS TABLE firm")
     refuses(one, "COPY frozen FROM STDIN", "42809")
     for sql in "CREATE TABLE under_lax (a int REFERENCES lax)", "ALTER TABLE lax ADD b int REFERENCES firm":
         refuses(one, sql, "55000")
-    one.rows("CREATE TABLE part (n int); CREATE TABLE whole (p part PRIMARY KEY); SET sherd.strict_sql = on")
-    for sql in ("CREATE VIEW slim AS SELECT a, xmin AS v FROM mixed", "SELECT (v).a ~ 'x' FROM holder", "TABLE pg_type FOR UPDATE",
-                "ALTER TABLE part ADD t text COLLATE blind",):
-        expect(any(kind == b"E" and b"sherd.strict_sql" in body for kind, body in one.query(sql)), sql)
+    one.rows("CREATE TABLE part (n int); CREATE TABLE whole (p part PRIMARY KEY); INSERT INTO holder VALUES ('(a,b,c)')")
+    for sql in ("CREATE VIEW slim AS SELECT a, xmin AS v FROM mixed", "SELECT (v).a ~ 'x' FROM holder", "SELECT hashtext(a) FROM mixed",
+                "SELECT (v).a LIKE 'x%' FROM holder", "TABLE pg_type FOR UPDATE", "SELECT FROM pg_tables FOR SHARE",
+                "ALTER TABLE part ADD t text COLLATE blind"):
+        refuses(one, sql, "0A000")
+    refuses(one, "SELECT (v).b < (v).c FROM holder", "42P22")
 
 
 def main():

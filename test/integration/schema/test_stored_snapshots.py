@@ -1,8 +1,8 @@
 #!/usr/bin/python3
 """CREATE TABLE AS and REFRESH at REPEATABLE READ after another session's schema change.
 
-They store the snapshot's rows. They fail if they read data that the change has rewritten, and warn if it may have moved rows.
-Each case also runs after VACUUM FULL has discarded the catalog history, which may add a warning.
+They store the snapshot's rows. They fail if they read data that the change has rewritten, or if it may have moved rows.
+Each case also runs after VACUUM FULL has discarded the catalog history, which may make it fail.
 """
 import psycopg2
 
@@ -20,8 +20,7 @@ REWRITE = "ALTER TABLE low ADD PRIMARY KEY (k)"
 BACKFILL = "ALTER TABLE s ADD w int; UPDATE s SET w = 1"
 ALL, HIGH, CONFLICT = "k FROM s", "k FROM s WHERE k >= 5", "40001"
 REQUIRE = "UPDATE s SET v = 1; ALTER TABLE s ALTER v SET NOT NULL"
-WARNED = "warned"
-# The tables, the change, the query, its result, and another one that is allowed without the history.
+# The tables, the change, the query, and its result.
 CASES = [
     (PLAIN, WRITE + "ALTER TABLE s RENAME TO renamed", "k FROM renamed", [5]),
     (PLAIN, WRITE + "ALTER TABLE s RENAME k TO j", "j FROM s", [5]),
@@ -30,45 +29,45 @@ CASES = [
     (PLAIN, "ALTER TABLE s RENAME v TO u; ALTER TABLE s ADD w text NOT NULL DEFAULT 'a';" + WRITE, "w FROM s", ["a"]),
     (PLAIN, "UPDATE s SET v = 1; COMMIT; ALTER TABLE s RENAME k TO j", "v FROM s", [None]),
     (PLAIN, BACKFILL, ALL, [5]),
-    (PLAIN, BACKFILL, "w FROM s", [None, WARNED]),
-    (PLAIN, BACKFILL + "; COMMIT; ALTER TABLE s DROP v", "s::text FROM s", ["(5,)", WARNED]),
-    (PLAIN, "ALTER TABLE s ADD w int DEFAULT 1; UPDATE s SET w = NULL", "w FROM s", [1, WARNED]),
+    (PLAIN, BACKFILL, "w FROM s", CONFLICT),
+    (PLAIN, BACKFILL + "; COMMIT; ALTER TABLE s DROP v", "s::text FROM s", CONFLICT),
+    (PLAIN, "ALTER TABLE s ADD w int DEFAULT 1; UPDATE s SET w = NULL", "w FROM s", CONFLICT),
     (PLAIN, REQUIRE, ALL + " WHERE v IS NULL", [5]),
     (PLAIN + "CREATE INDEX ON s (v)", REQUIRE, "v FROM s", [None]),
     (PLAIN + "INSERT INTO s VALUES (6, 0); CREATE INDEX ON s (v)", REQUIRE, "v FROM s ORDER BY v NULLS FIRST LIMIT 1", [None]),
     (RANGES, REQUIRE, ALL + " WHERE v IS NULL", [1, 5]),
-    (PLAIN, "CREATE MATERIALIZED VIEW m AS TABLE s", "k FROM m", [WARNED], CONFLICT),
+    (PLAIN, "CREATE MATERIALIZED VIEW m AS TABLE s", "k FROM m", CONFLICT),
     (PLAIN, "ALTER TABLE s ALTER v TYPE text USING 'x'", "v FROM s", CONFLICT),
     (PLAIN, "DELETE FROM s; COMMIT; ALTER TABLE s ALTER k TYPE text;" + WRITE, "k::text FROM s", CONFLICT),
     (PLAIN, "TRUNCATE s;" + WRITE, ALL, [5]),
     ("CREATE TABLE s AS SELECT 5 AS k, cidr '10/8' AS c;", "ALTER TABLE s ALTER c TYPE inet", ALL, [5]),
     (PLAIN, "CREATE TABLE n (k int); COMMIT; INSERT INTO n VALUES (1)", ALL + " UNION TABLE n", [5]),
     (PLAIN, "CREATE TABLE n (j int); COMMIT; INSERT INTO n VALUES (5); COMMIT; DROP TABLE s; ALTER TABLE n RENAME TO s",
-     "count(*) FROM s", [0, WARNED]),
-    (PLAIN, "DROP TABLE s;" + RANGES, "count(*) FROM s", [0, WARNED]),
+     "count(*) FROM s", CONFLICT),
+    (PLAIN, "DROP TABLE s;" + RANGES, "count(*) FROM s", CONFLICT),
     (RANGES, WRITE + DETACH, HIGH, [5]),
     (RANGES, WRITE + "DROP TABLE low", "max(k) FROM s", [5]),
     (RANGES, "DROP TABLE low", ALL, [5]),
-    (RANGES, NEXT + "DROP TABLE low", HIGH, [5, WARNED]),
+    (RANGES, NEXT + "DROP TABLE low", HIGH, CONFLICT),
     (RANGES, "CREATE TABLE n AS SELECT 10 AS k, 0 AS v; COMMIT; ALTER TABLE s ATTACH PARTITION n DEFAULT", ALL, [1, 5]),
-    (RANGES, REPLACE, HIGH, [5, WARNED]),
-    (RANGES, REPLACE, ALL, [5, WARNED]),
+    (RANGES, REPLACE, HIGH, CONFLICT),
+    (RANGES, REPLACE, ALL, CONFLICT),
     (RANGES + "CREATE TABLE n AS SELECT 2 AS k, 0 AS v",
-     DETACH + "INSERT INTO n TABLE low; ALTER TABLE s ATTACH PARTITION n FOR VALUES FROM (0) TO (5)", ALL, [2, 5, WARNED]),
+     DETACH + "INSERT INTO n TABLE low; ALTER TABLE s ATTACH PARTITION n FOR VALUES FROM (0) TO (5)", ALL, CONFLICT),
     (RANGES, REWRITE, HIGH, [5]),
     (RANGES, REWRITE, "count(*) FROM low", CONFLICT),
-    (RANGES, BACKFILL, "w FROM s", [None, None, WARNED]),
-    (RANGES, BACKFILL, "w FROM low", [None, WARNED]),
+    (RANGES, BACKFILL, "w FROM s", CONFLICT),
+    (RANGES, BACKFILL, "w FROM low", CONFLICT),
     (DEFAULT, WRITE + "DROP TABLE low", HIGH, [5, 10]),
     (DEFAULT, WRITE + "DROP TABLE rest", ALL + " WHERE k < 10", [1, 5]),
-    (DEFAULT, DETACH + "INSERT INTO s TABLE low", ALL, [5, 10, WARNED]),
-    (DEFAULT, "DROP TABLE rest;" + NEXT, ALL, [1, 5, WARNED]),
+    (DEFAULT, DETACH + "INSERT INTO s TABLE low", ALL, CONFLICT),
+    (DEFAULT, "DROP TABLE rest;" + NEXT, ALL, CONFLICT),
     (DEFAULT, "DELETE FROM rest;" + NEXT, ALL, [1, 5, 10]),
     (HEIRS, "DROP TABLE low", HIGH, [5]),
     (HEIRS, "CREATE TABLE n () INHERITS (s)", ALL, [1, 5]),
-    (HEIRS, "INSERT INTO high TABLE low; DROP TABLE low", ALL, [5, WARNED]),
-    (HEIRS, "INSERT INTO s TABLE low; DROP TABLE low, high", ALL, [5, WARNED]),
-    (HEIRS + "CREATE TABLE n () INHERITS (low); INSERT INTO n VALUES (2)", "INSERT INTO s TABLE n; DROP TABLE n", ALL, [1, 5, WARNED]),
+    (HEIRS, "INSERT INTO high TABLE low; DROP TABLE low", ALL, CONFLICT),
+    (HEIRS, "INSERT INTO s TABLE low; DROP TABLE low, high", ALL, CONFLICT),
+    (HEIRS + "CREATE TABLE n () INHERITS (low); INSERT INTO n VALUES (2)", "INSERT INTO s TABLE n; DROP TABLE n", ALL, CONFLICT),
 ]
 
 
@@ -82,10 +81,9 @@ def stored(reader, other, tables, change, select, has_history):
     query(other, "INSERT INTO tick VALUES (1);" + change)  # The snapshot cannot advance past this.
     if not has_history:
         query(other, "VACUUM FULL")
-    reader.notices.clear()
     try:
         query(reader, "REFRESH MATERIALIZED VIEW kept" if is_view else f"CREATE TABLE kept AS SELECT {select}")
-        return [value for value, in query(reader, "COMMIT; TABLE kept ORDER BY 1")] + [WARNED for n in reader.notices if "has moved" in n]
+        return [value for value, in query(reader, "COMMIT; TABLE kept ORDER BY 1")]
     except psycopg2.Error as e:
         return e.pgcode
     finally:
@@ -97,12 +95,9 @@ def main():
         sessions = cluster.connect(1), cluster.connect(1)
         for session in sessions:
             query(session, "SET search_path = trial")
-        for tables, change, select, *expected in CASES:
+        for tables, change, select, expected in CASES:
             results = [stored(*sessions, tables, change, select, has_history) for has_history in (True, False)]
-            assert results[0] == expected[0] and results[1] in [*expected, [*expected[0], WARNED]], (change, select, results)
-        query(sessions[0], "SET sherd.strict_sql = on")
-        assert stored(*sessions, RANGES, REPLACE, ALL, True) == CONFLICT
-        assert stored(*sessions, RANGES, WRITE + DETACH, ALL, True) == [5]
+            assert results[0] == expected and results[1] in (expected, CONFLICT), (change, select, results)
 
 
 if __name__ == "__main__":

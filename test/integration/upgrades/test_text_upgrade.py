@@ -209,7 +209,7 @@ def functions_of_old_indexes_are_reported():
             CREATE TABLE alike PARTITION OF routed FOR VALUES IN (0);
             CREATE COLLATION blind (provider = icu, locale = 'und-u-ks-level2', deterministic = false);
             CREATE TABLE mailbox (mail text COLLATE blind); CREATE TABLE boxes (b mailbox PRIMARY KEY);
-            CREATE UNIQUE INDEX ON boxes (((b).mail = 'ann')); CREATE UNIQUE INDEX ON boxes (hashtext((b).mail COLLATE blind));
+            CREATE UNIQUE INDEX ON boxes (((b).mail = 'ann'));
             INSERT INTO boxes VALUES ('(Ann)'), ('(ann)');
             CREATE TABLE letters (b mailbox REFERENCES boxes ON DELETE CASCADE); INSERT INTO letters TABLE boxes;
             CREATE TABLE stamps (b mailbox REFERENCES boxes); INSERT INTO stamps VALUES ('(ann)')""")
@@ -229,7 +229,7 @@ def functions_of_old_indexes_are_reported():
         w.rows("ALTER TABLE boxes ADD n float8 DEFAULT random()")
         same(len(w.rows("SELECT * FROM boxes WHERE b = '(ANN)'::mailbox")), 2)
         same(w.rows("SELECT * FROM sherd_check('boxes')"), [])
-        w.rows("DELETE FROM boxes WHERE hashtext((b).mail) = hashtext('Ann')")
+        w.rows("DELETE FROM boxes WHERE (b).mail COLLATE \"C\" = 'Ann'")
         same(w.rows("TABLE letters"), [("(ann)",)])
         indexes_keep_their_patterns_until_reindex(w)
 
