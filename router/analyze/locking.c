@@ -29,30 +29,22 @@ static struct status *refuse_catalog(const struct locking *l, const struct syste
         "Name the other tables with OF, or use LOCK TABLE or an advisory lock.");
 }
 
-/* A table that cannot be locked above an outer join must not skip rows below it, because the join
- * would return NULLs for a row that exists. */
-static bool may_skip(const struct query *q, const struct rel *table, const struct rel_path *above)
-{
-    const struct rel_path *at = above;
-    while (at != NULL && rel_passes_rows(at->rel)) {
-        at = at->above;
-    }
-    return at == NULL || !rel_is_nullable(q, table, above);
-}
-
 static struct status *lock_node(struct analyzer *z, const struct locking *l, struct rel *r,
                                 const struct rel_path *above)
 {
     rights_of_locked(z, r);
     switch (r->kind) {
     case REL_TABLE: /* of several clauses, the strongest and the least patient count */
+        if (rel_is_nullable(z->q, r, above)) {
+            TRY(refuse_use(z->env,
+                           status_new(UNSUPPORTED,
+                                      "%s cannot be applied to the nullable side of an outer join",
+                                      l->name)));
+        }
         r->lock = r->lock > l->mode ? r->lock : l->mode;
-        if (r->lock_wait != LOCK_NOWAIT && l->wait != LOCK_WAIT &&
-            (l->wait != LOCK_SKIP || may_skip(z->q, r, above))) {
+        if (r->lock_wait != LOCK_NOWAIT && l->wait != LOCK_WAIT) {
             r->lock_wait = l->wait;
         }
-        /* With its literals, a condition may reject NULLs after all: x > 0 OR 1 = 0. */
-        z->q->wants_values |= l->wait == LOCK_SKIP && r->lock_wait == LOCK_WAIT;
         z->q->has_locks = true;
         break;
     case REL_SYSTEM: /* PostgreSQL does not lock the rows of settings or activity either. */

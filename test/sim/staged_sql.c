@@ -630,29 +630,6 @@ static void claim_across_pages(void)
            "14");
 }
 
-/* R9. Each row of a has its partner in b, also while that one is being changed. */
-static void claim_in_an_outer_join(void)
-{
-    static const char *const joins[] = {"a LEFT JOIN b", "b RIGHT JOIN a", "a FULL JOIN b",
-                                        "b FULL JOIN a", "a LEFT JOIN (b JOIN c USING (id))"};
-    struct client writer, worker;
-    connect_to(&writer, LEADER);
-    connect_to(&worker, LEADER);
-    sim_net_latency(world.cluster.net, LEADER, HOME, 40000);
-    sim_net_latency(world.cluster.net, LEADER, 3, 40000);
-    for (size_t i = 0; i < sizeof(joins) / sizeof(*joins); i++) {
-        cluster_spawn(writer.node, send_quietly,
-                      &(struct question){&writer, "UPDATE b SET v = v + 1 WHERE id = 1", NULL});
-        pass_ms(10);
-        expect(&worker,
-               arena_printf(worker.arena,
-                            "SELECT id FROM %s USING (id) WHERE b.v IS NULL FOR UPDATE SKIP LOCKED",
-                            joins[i]),
-               "");
-        pass_ms(200);
-    }
-}
-
 /* The shard has not heard the outcome yet. */
 static void claim_of_an_acknowledged_row(void)
 {
@@ -1077,7 +1054,6 @@ static const struct scenario scenarios[] = {
     CASE(stale_claim),
     CASE(claim_beside_a_commit),
     CASE(claim_across_pages),
-    CASE(claim_in_an_outer_join),
     CASE(claim_of_an_acknowledged_row),
     CASE(refresh_of_a_writer),
     CASE(snapshot_from_an_idle_shard),

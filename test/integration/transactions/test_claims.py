@@ -355,19 +355,18 @@ def parents_by_unique_key(c):
 
 
 def nullable_side(c):
-    """PostgreSQL refuses these queries. Each job has its payload, so a locked one must not become NULLs."""
+    """As in PostgreSQL, the nullable side cannot be locked. Each job has its payload, so a locked one must not become NULLs."""
     holder, one, two = c.connect(), c.connect(), c.connect()
     fill(holder, "plain", 2)
     orphans = "SELECT id FROM plain j LEFT JOIN {} p ON p.job = j.id WHERE p.job IS NULL FOR UPDATE {} SKIP LOCKED"
     query(one, "SET lock_timeout = 1")
     query(holder, "BEGIN; UPDATE payload SET size = 2 WHERE job = 1")
     for named in "", "OF p", "OF j, p":
-        for side in "payload", "(SELECT * FROM payload WHERE size > 0)":
-            assert query(one, orphans.format(side, named)) == [], (side, named)
-        for side in ("(TABLE payload LIMIT 9)", "LATERAL (SELECT * FROM payload WHERE job = j.id LIMIT 1)",
+        for side in ("payload", "(SELECT * FROM payload WHERE size > 0)", "(TABLE payload LIMIT 9)",
+                     "LATERAL (SELECT * FROM payload WHERE job = j.id LIMIT 1)",
                      "(TABLE payload UNION ALL TABLE payload)", "(SELECT *, generate_series(1, 1) FROM payload)",
                      "(TABLE payload FOR KEY SHARE)"):
-            assert fails(one, orphans.format(side, named), psycopg2.errors.LockNotAvailable), (side, named)
+            assert fails(one, orphans.format(side, named), psycopg2.errors.FeatureNotSupported), (side, named)
     assert query(one, orphans.format("(TABLE payload FOR UPDATE SKIP LOCKED)", "OF j")) == [(1,)]
     # These make it an inner join, which PostgreSQL accepts.
     for inner in ("WHERE p.size > 0", "JOIN plain o ON o.id = p.job", "WHERE p.size = ANY ('{1,2}')", "WHERE (p.size > 0) IS TRUE",
@@ -380,7 +379,7 @@ def nullable_side(c):
                  "p.job NOT IN (SELECT id FROM done)", "p.job > ALL (SELECT id FROM done)",
                  "EXISTS (SELECT count(*) FROM plain o WHERE o.id = p.job)", "NOT EXISTS (SELECT FROM plain o WHERE o.id = p.job)"):
         sql = f"SELECT j.id FROM plain j LEFT JOIN (TABLE payload LIMIT 9) p ON p.job = j.id WHERE {kept} FOR UPDATE OF p SKIP LOCKED"
-        assert fails(one, sql, psycopg2.errors.LockNotAvailable), kept
+        assert fails(one, sql, psycopg2.errors.FeatureNotSupported), kept
     beside = "WITH w AS (SELECT random() + j.id AS v) SELECT job FROM payload, w WHERE job = j.id AND (SELECT v FROM w) > 0"
     assert query(one, f"SELECT job FROM plain j, LATERAL ({beside}) p WHERE job + 0 * random() > 1 FOR UPDATE OF p") == [(2,)]
     query(holder, "ROLLBACK")
@@ -389,7 +388,7 @@ def nullable_side(c):
         query(conn, "SET sherd.auto_retry = off; RESET lock_timeout")
     five, claim = "SELECT job, size FROM payload WHERE size = 5", "FOR UPDATE SKIP LOCKED"
     missing = "SELECT id FROM plain j LEFT JOIN {} p ON size = 5 WHERE id = {{}} AND job IS NULL "
-    for sql in (missing.format("payload") + claim, missing.format(f"({five} {claim})"),
+    for sql in (missing.format(f"({five} {claim})"),
                 missing.format(f"LATERAL ({five} AND job <> j.id ORDER BY job {claim})"),
                 missing.format("(SELECT job, size FROM plain JOIN payload ON job = id FOR SHARE OF plain SKIP LOCKED)"),
                 f"WITH f AS MATERIALIZED ({five} {claim}) " + missing.format("f") + "LIMIT 1"):
