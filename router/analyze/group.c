@@ -91,7 +91,7 @@ static struct status *group_expr(struct select_state *q, const PgQuery__Node *n,
         TRY(coerce_unknown(z, &q->t.exprs[i]));
         e = q->t.exprs[i];
     }
-    TRY(at(z, comparable_check(z->a, e->type, false), e->location));
+    TRY(at(z, comparable_check(z->env, z->a, e->type, false), e->location));
     *out = group_add(q, e);
     return NULL;
 }

@@ -619,7 +619,7 @@ static struct status *check_comparable(const struct planner *p, const struct rel
         int var = r->kind == REL_SORT       ? r->sorts[i].var
                   : r->kind == REL_DISTINCT ? r->keys[i]
                                             : r->vars[i];
-        TRY(comparable_check(p->a, p->q->vars[var].type, r->kind == REL_SORT));
+        TRY(comparable_check(p->env, p->a, p->q->vars[var].type, r->kind == REL_SORT));
     }
     return NULL;
 }

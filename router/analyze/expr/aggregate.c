@@ -352,10 +352,10 @@ static struct status *check_within(struct analyzer *z, const PgQuery__FuncCall *
 static struct status *check_keys(struct analyzer *z, const struct agg_call *call)
 {
     for (int i = 0; i < call->norder; i++) {
-        TRY(comparable_check(z->a, call->order[i].key->type, true));
+        TRY(comparable_check(z->env, z->a, call->order[i].key->type, true));
     }
     for (int i = 0; call->is_distinct && i < call->nargs; i++) {
-        TRY(comparable_check(z->a, call->args[i]->type, false));
+        TRY(comparable_check(z->env, z->a, call->args[i]->type, false));
     }
     return NULL;
 }

@@ -1,10 +1,12 @@
 /* The error for keys that cannot be compared. */
 #include "comparable.h"
 
-struct status *comparable_check(struct arena *a, type_oid type, bool is_sorted)
+#include "analyze/refusal.h"
+
+struct status *comparable_check(const struct plan_env *env, struct arena *a, type_oid type,
+                                bool is_sorted)
 {
-    /* Release 0.1 sorted and grouped json by its text, and programs may rely on that. */
-    if (type_has_order(type) || type == TYPE_JSON || type_element(type) == TYPE_JSON) {
+    if (type_has_order(type) || is_only_inspected(env)) {
         return NULL;
     }
     struct status *st =

@@ -2,9 +2,11 @@
 #ifndef ROUTER_ANALYZE_COMPARABLE_H
 #define ROUTER_ANALYZE_COMPARABLE_H
 
+#include "router/env.h"
 #include "sql/types.h"
 
 /* 42883 for other types. */
-struct status *comparable_check(struct arena *a, type_oid type, bool is_sorted) STATUS_MUST_CHECK;
+struct status *comparable_check(const struct plan_env *env, struct arena *a, type_oid type,
+                                bool is_sorted) STATUS_MUST_CHECK;
 
 #endif

@@ -3,6 +3,7 @@
 
 #include "analyze/analyze_limits.h"
 #include "analyze/execute_right.h"
+#include "analyze/refusal.h"
 #include "analyze/rel_facts.h"
 #include "any.h"
 #include "base/stack.h"
@@ -177,10 +178,11 @@ static bool compares_as(struct analyzer *z, const char *op, struct expr *x, stru
         user_operator_is_implied(z, op, x, y)) {
         return false;
     }
-    /* Without an operator, PostgreSQL raises an error. Earlier releases took the common type. */
-    if (status_consume(resolve_equality(z, x->type, y->type, &own)) ||
-        status_consume(resolve_equality(z, common, common, &shared))) {
+    if (status_consume(resolve_equality(z, common, common, &shared))) {
         return true;
+    }
+    if (status_consume(resolve_equality(z, x->type, y->type, &own))) {
+        return false; /* The search for the operator reports that. */
     }
     return is_lossless(own.left, shared.left) && is_lossless(own.right, shared.left);
 }
@@ -300,18 +302,6 @@ static struct status *in_by_operators(struct analyzer *z, const struct in_list *
     return NULL;
 }
 
-/* In integer IN ($1, real_column), PostgreSQL makes $1 an integer. Earlier releases accepted fractions
- * for it. A numeric holds both exactly. */
-static struct status *make_parameters_exact(struct analyzer *z, int n, struct expr **items)
-{
-    for (int i = 0; i < n; i++) {
-        if (items[i]->kind == EXPR_PARAM && items[i]->type == TYPE_UNKNOWN) {
-            TRY(coerce(z, items[i], TYPE_NUMERIC, -1, CAST_IMPLICIT, &items[i]));
-        }
-    }
-    return NULL;
-}
-
 struct status *make_in(struct analyzer *z, const struct scope *sc, int n, struct expr **args,
                        bool negate, int location, struct expr **out)
 {
@@ -333,17 +323,11 @@ struct status *make_in(struct analyzer *z, const struct scope *sc, int n, struct
         if (args[0]->kind == EXPR_PARAM && args[0]->type == TYPE_UNKNOWN) {
             TRY(coerce(z, args[0], common, -1, CAST_IMPLICIT, &list.subject));
         }
-        if (type_is_integer(args[0]->type) && (common == TYPE_FLOAT4 || common == TYPE_FLOAT8) &&
-            list.element != common && !z->has_lifted_literals) {
-            TRY(make_parameters_exact(z, n - 1, args + 1));
-            list = split_list(z, sc, n, args);
-        }
         struct status *st = in_by_operators(z, &list, negate, location, out);
-        /* Earlier releases accepted a literal that only the common type can read. */
-        if (st == NULL || strncmp(st->sqlstate, "22", 2) != 0) {
+        if (st == NULL || !is_only_inspected(z->env)) {
             return st;
         }
-        status_free(st);
+        status_free(st); /* A stored list may need the common type. */
     }
     return in_by_type(z, n, args, common, negate, location, out);
 }
@@ -363,46 +347,20 @@ static struct expr *is_null(struct analyzer *z, struct expr *e, bool negate)
 }
 
 /* EXPR_DISTINCT would call such rows different, whatever their values. The operator raises an error. */
-static bool has_dissimilar_fields(struct analyzer *z, struct expr *const *pair,
-                                  struct target_list *x, struct target_list *y)
-{
-    if (pair[0]->type != TYPE_RECORD || z->env->is_legacy_comparison ||
-        !record_fields(z, pair[0], x) || !record_fields(z, pair[1], y)) {
-        return false;
-    }
-    bool has = false;
-    for (int i = 0; x->n == y->n && i < x->n; i++) {
-        has |= x->exprs[i]->type != y->exprs[i]->type ||
-               (x->exprs[i]->type == TYPE_RECORD && x->exprs[i]->typmod != y->exprs[i]->typmod);
-    }
-    return has;
-}
-
-/* x = y. PostgreSQL refuses rows with dissimilar fields, but earlier releases accepted them. */
-static struct status *equal_values(struct analyzer *z, struct expr *const *pair, int location,
-                                   struct expr **out)
+static bool has_dissimilar_fields(struct analyzer *z, struct expr *const *pair)
 {
     struct target_list x = {0};
     struct target_list y = {0};
-    if (!has_dissimilar_fields(z, pair, &x, &y)) {
-        return make_op(z, "=", pair[0], pair[1], location, out);
+    if (pair[0]->type != TYPE_RECORD || z->env->is_legacy_comparison ||
+        !record_fields(z, pair[0], &x) || !record_fields(z, pair[1], &y)) {
+        return false;
     }
-    TRY(stack_check());
-    struct expr **terms = ARENA_ARRAY(z->a, struct expr *, x.n);
-    for (int i = 0; i < x.n; i++) {
-        struct status *st = make_distinct(z, x.exprs[i], y.exprs[i], true, location, &terms[i]);
-        if (st != NULL && strncmp(st->sqlstate, "42", 2) == 0) {
-            status_free(st); /* Without an operator, they must have the same type and bytes. */
-            struct expr *rows[] = {record_make(z, 1, &x.exprs[i], &x.names[i], location),
-                                   record_make(z, 1, &y.exprs[i], &y.names[i], location)};
-            terms[i] = expr_bool(z->a, EXPR_DISTINCT, 2, rows);
-            terms[i]->negate = true;
-        } else {
-            TRY(st);
-        }
+    bool has = false;
+    for (int i = 0; x.n == y.n && i < x.n; i++) {
+        has |= x.exprs[i]->type != y.exprs[i]->type ||
+               (x.exprs[i]->type == TYPE_RECORD && x.exprs[i]->typmod != y.exprs[i]->typmod);
     }
-    *out = x.n == 1 ? terms[0] : expr_bool(z->a, EXPR_AND, x.n, terms);
-    return may_repeat(*out, 1);
+    return has;
 }
 
 /* (x IS NOT NULL AND y IS NOT NULL AND x = y) OR (x IS NULL AND y IS NULL), which can use an index. */
@@ -418,7 +376,7 @@ static struct status *same_by_operator(struct analyzer *z, struct expr **pair, i
     struct expr *tested[] = {pair[0], pair[1]};
     TRY(coerce_unknown(z, &tested[0]));
     TRY(coerce_unknown(z, &tested[1]));
-    TRY(equal_values(z, pair, location, &equal));
+    TRY(make_op(z, "=", pair[0], pair[1], location, &equal));
     TRY(coerce_bool(z, equal, "IS DISTINCT FROM", &equal));
     struct expr *values[] = {is_null(z, tested[0], true), is_null(z, tested[1], true), equal};
     struct expr *nulls[] = {is_null(z, tested[0], false), is_null(z, tested[1], false)};
@@ -444,9 +402,8 @@ struct status *make_distinct(struct analyzer *z, struct expr *x, struct expr *y,
     bool has_ctid = query_ctid(z->q, x) != 0 || query_ctid(z->q, y) != 0;
     TRY(composite_meet(z, &pair[0], &pair[1]));
     type_oid common = common_type(z, 2, pair);
-    struct target_list fields[2] = {0};
     bool needs_operator = !compares_as(z, "=", x, y, common);
-    if (!has_ctid && (needs_operator || has_dissimilar_fields(z, pair, &fields[0], &fields[1]))) {
+    if (!has_ctid && (needs_operator || has_dissimilar_fields(z, pair))) {
         TRY(same_by_operator(z, needs_operator ? (struct expr *[]){x, y} : pair, location, out));
         *out = negate ? *out : expr_bool(z->a, EXPR_NOT, 1, out);
         return NULL;

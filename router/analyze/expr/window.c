@@ -154,7 +154,7 @@ static struct status *definition_expr(struct analyzer *z, struct scope *sc, cons
     TRY(window_refuse(z, sc, *out, "42P20",
                       "window functions are not allowed in window definitions"));
     TRY(coerce_unknown(z, out));
-    return at(z, comparable_check(z->a, (*out)->type, is_sorted), (*out)->location);
+    return at(z, comparable_check(z->env, z->a, (*out)->type, is_sorted), (*out)->location);
 }
 
 /* What the window takes over from the one it names: OVER (w ORDER BY ...). */

@@ -5,7 +5,7 @@ Needs root: PostgreSQL runs as user postgres.
     test_comparisons.py [--long | TYPE ...]
 
 Without arguments it takes the pairs that were once wrong. --long takes all pairs, and a list of types takes the pairs of those.
-Where PostgreSQL gives rows, sherd must give the same. Where it refuses, sherd may still answer, as earlier releases did."""
+Where PostgreSQL gives rows, sherd must give the same. Where it refuses, sherd may still answer."""
 import contextlib
 import itertools
 import sys
@@ -40,13 +40,14 @@ WITH_LITERALS = ["SELECT i, x IN ({literals}), x IS DISTINCT FROM {literal} FROM
 OF_ONE_TYPE = ["SELECT ARRAY(SELECT i FROM {a} ORDER BY x, i)", "SELECT i, rank() OVER (ORDER BY (x, 1)) FROM {a}",
                "SELECT count(DISTINCT x), count(DISTINCT (x, 1)), array_agg(i ORDER BY x DESC, i) FROM {a}",
                "SELECT min(i) FROM {a} GROUP BY x", "SELECT i FROM {a} WHERE x = (SELECT max(x) FROM {a})"]
-# PostgreSQL refuses these, but earlier releases did not. Each must be true.
-STILL_ACCEPTED = [*(f"SELECT a IS {test} FROM b FROM (SELECT {a}) a, (SELECT {b}) b" for a, test, b in (
-    ("1, NULL::text, '1'::json", "NOT DISTINCT", "1::int8, NULL::varchar, '1'::json"), ("ROW(1)", "NOT DISTINCT", "ROW(1.0)"),
-    ("1, 'a'::text", "DISTINCT", "1, 'b'::varchar"), ("1", "DISTINCT", "'x'::text"))),
-    "PREPARE item AS SELECT i NOT IN ($1, r) FROM (VALUES (1, 2::real)) v (i, r); EXECUTE item(1.25)",
-    "PREPARE large AS SELECT i IN ($1, r) FROM (VALUES (16777217, 2::real)) v (i, r); EXECUTE large(16777217)",
-    "PREPARE among AS SELECT $1 NOT IN (i, r) FROM (VALUES (1, 2::real)) v (i, r); EXECUTE among(1.25)"]
+# Both servers must refuse these, with the same SQLSTATE.
+REFUSED = [*(f"SELECT a IS DISTINCT FROM b FROM (SELECT {a}) a, (SELECT {b}) b" for a, b in (
+    ("1", "1::int8"), ("1, 'a'::text", "1, 'b'::varchar"), ("1", "'x'::text"))),
+    "SELECT n IN ('1.5', r) FROM (VALUES (1, 2::real)) v (n, r)",
+    *(f"SELECT {rest}".format("(VALUES ('1'::json), ('2')) v (j)") for rest in (
+        "DISTINCT j FROM {}", "j FROM {} ORDER BY j", "j FROM {} GROUP BY j", "j FROM {} UNION SELECT '1'", "count(DISTINCT j) FROM {}"))]
+PREPARED = ["PREPARE large AS SELECT i IN ($1, r) FROM (VALUES (16777217, 2::real)) v (i, r); EXECUTE large(16777217)",
+            "PREPARE among AS SELECT $1 NOT IN (i, r) FROM (VALUES (1, 2::real)) v (i, r); EXECUTE among(1.25)"]
 
 
 def table(name):
@@ -129,7 +130,9 @@ def main():
     types = sorted(set(itertools.chain(*pairs)))
     compared = wrong = 0
     with Postgres(major=17) as pg, Cluster(1) as c, prepare(pg.port, types) as theirs, prepare(c.port, types) as ours:
-        for sql in STILL_ACCEPTED:
+        for sql, our, their in zip(REFUSED, answers(ours, REFUSED), answers(theirs, REFUSED), strict=True):
+            assert isinstance(their, str) and our[:5] == their[:5], (sql, our, their)
+        for sql in PREPARED:
             assert ours.rows(sql)[0][0] == "t", sql
         check_dissimilar_records(Wire(c.port))
         check_operator_of_domains(Wire(c.port))

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""SQL that release 0.1 accepted and PostgreSQL refuses: columns with the names of system columns, and sorting json."""
+"""SQL that release 0.1 accepted and PostgreSQL refuses: columns with the names of system columns."""
 import subprocess
 import sys
 
@@ -69,25 +69,10 @@ def partitions_and_inheritance_keep_tableoid(s):
     refused(conn, "ALTER TABLE parted ATTACH PARTITION loose DEFAULT", "42804")
 
 
-def json_is_sorted_by_its_text(s):
-    conn = s.connect()
-    query(conn, "CREATE TABLE doc (id int PRIMARY KEY, j json) WITH (sharding = 'hash', shards = 2)")
-    query(conn, """INSERT INTO doc VALUES (1, '9'), (2, '10'), (3, '{"a":1}'), (4, '{"a": 1}'), (5, NULL), (6, '9')""")
-    gives(conn, "SELECT id FROM doc ORDER BY j, id", [(2,), (1,), (6,), (4,), (3,), (5,)])
-    gives(conn, "SELECT id FROM doc ORDER BY j DESC NULLS LAST LIMIT 2", [(3,), (4,)])
-    gives(conn, "SELECT id FROM doc WHERE id < 4 ORDER BY ARRAY[j]", [(2,), (1,), (3,)])
-    gives(conn, "SELECT array_agg(id ORDER BY j, id), count(DISTINCT j) FROM doc", [([2, 1, 6, 4, 3, 5], 4)])
-    gives(conn, "SELECT j::text, count(*) FROM doc GROUP BY j HAVING count(*) > 1", [("9", 2)])
-    gives(conn, "SELECT count(*) FROM (SELECT DISTINCT j FROM doc) s", [(5,)])
-    gives(conn, "SELECT count(*) FROM (SELECT j FROM doc EXCEPT SELECT '9'::json) s", [(4,)])
-    refused(conn, "SELECT j = j FROM doc", "42883")
-    refused(conn, "SELECT point(id, id) FROM doc ORDER BY 1", "42883")
-
-
 def main():
     with Server().start() as s:
         return run_cases([(case.__name__.replace("_", " "), lambda case=case: case(s)) for case in (
-            columns_hide_system_columns, partitions_and_inheritance_keep_tableoid, json_is_sorted_by_its_text)])
+            columns_hide_system_columns, partitions_and_inheritance_keep_tableoid)])
 
 
 if __name__ == "__main__":
