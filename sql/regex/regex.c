@@ -67,21 +67,6 @@ static struct status *compile_automaton(struct regex *re)
     return regex_dfa_create(re);
 }
 
-/* Releases up to 0.4 accepted Perl's syntax where PostgreSQL reports an error, such as (?i:a) and
- * a{1000}. Programs and stored definitions may use it, so PCRE2 still gets these patterns. */
-static struct status *compile_with_either(struct regex *re)
-{
-    if (re->options.is_legacy) {
-        return legacy_regex_compile(re);
-    }
-    struct status *st = compile_automaton(re);
-    if (st == NULL || st->code != STATUS_INVALID || status_consume(legacy_regex_compile(re))) {
-        return st;
-    }
-    (void)status_consume(st);
-    return NULL;
-}
-
 static struct status *compile(struct slice pattern, struct regex_options options,
                               struct regex **out)
 {
@@ -92,7 +77,7 @@ static struct status *compile(struct slice pattern, struct regex_options options
     struct arena *a = arena_create(0);
     struct regex *re = ARENA_NEW(a, struct regex);
     *re = (struct regex){.arena = a, .pattern = arena_copy(a, pattern), .options = options};
-    struct status *st = compile_with_either(re);
+    struct status *st = options.is_legacy ? legacy_regex_compile(re) : compile_automaton(re);
     if (st != NULL) {
         arena_destroy(a);
         return st;

@@ -147,8 +147,6 @@ def compare(sherd_port, postgres_port, args):
         if isinstance(theirs, str) and (theirs.startswith("57014") or "too complex" in theirs):
             continue
         ours = answer(sherd, sql)
-        if make is arbitrary_pattern and isinstance(theirs, str) and not isinstance(ours, str):
-            continue  # Perl's syntax, which sherd accepts as well
         compared += 1
         if ours != theirs:
             wrong += report_difference(f"{sql[:600]}\n{differences(ours, theirs)}", ours)

@@ -168,8 +168,7 @@ def indexes_keep_their_comparisons_until_reindex(w):
 
 
 # Up to release 0.10, these conditions were false for the row below.
-PATTERNS = (r"u ~ '^(?i:[\x4e00-\x9fff])'", r"c !~ '\w'", "casefold(c) = c",
-            r"""JSON_EXISTS(j, '$ ? (@ like_regex "^(?i:[\\x4e00-\\x9fff])")')""")
+PATTERNS = r"c !~ '\w'", "casefold(c) = c"
 UNCHANGED = r"c ~ '^a+' AND u ~ '[\x20-\x7e]' AND u !~ '[\u0300-\u036f]' AND u ~ ANY (ARRAY['a', 'b'])"
 
 
@@ -195,7 +194,7 @@ def indexes_keep_their_patterns_until_reindex(w):
         same(w.rows(sql), [("1",)])
         same(w.rows("SELECT * FROM sherd_check('matched')"), [])
     same(state_of(w, copy), "23505")
-    same(w.rows(r"SELECT '中' ~ '(?i:[\u4e2d])', '0' ~ '(?i:[\x4e00])', 'é' ~ '(?i:\w)' COLLATE ucs_basic"), [("t", "f", "f")])
+    same(state_of(w, "SELECT 'a' ~ '(?i:a)'"), "2201B")
 
 
 def functions_of_old_indexes_are_reported():

@@ -52,7 +52,6 @@ static const struct long_call long_calls[] = {
     {"textregexeq", {L("a"), T("b")}}, {"texticregexeq", {L("ș"), T("b")}},
     {"textregexeq", {{"text", "a", 200}, T("^(a*)(a*)(a*)(a*)\\1\\2\\3\\4a\\1\\2\\3\\4$")}},
     {"textregexeq", {T("a"), T("(a{200}){200}")}},
-    {"textregexeq", {L(" "), T("(?i:\\s)\\S")}}, /* Perl's syntax, on PCRE2 */
     {"regexp_replace", {L("a"), T("a"), T(""), T("g")}},
     {"regexp_replace", {T("a"), T("a"), L("\\1")}},
     {"regexp_match", {L("a"), T("(a)*")}}, {"regexp_count", {L("a"), T("a")}},
