@@ -5,7 +5,7 @@
 #include "router/session.h"
 #include "sql/array.h"
 
-/* By the setting sherd.domain_arrays and the cluster version. It is defined in services.c. */
+/* By the cluster version. It is defined in services.c. */
 bool session_names_domain_arrays(struct session *s);
 
 /* As in PostgreSQL, a domain is described as its base type, but an array of a domain as itself. An

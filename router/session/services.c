@@ -154,5 +154,5 @@ const struct plan *portal_plan(const struct portal *p)
 
 bool session_names_domain_arrays(struct session *s)
 {
-    return s->knows_domain_arrays && strcmp(session_setting(s, "sherd.domain_arrays"), "on") == 0;
+    return s->knows_domain_arrays;
 }

@@ -487,8 +487,7 @@ void session_env(struct session *s, struct catalog *c, struct plan_env *out)
         .avoids_batches = values->avoids_batches,
         .column_cache = values->column_cache,
         .avoids_catalog_shortcuts = values->avoids_catalog_shortcuts,
-        .is_ctid_key = values->is_ctid_key ||
-                       !version_has(meta_version(s->router->meta), FEATURE_ROW_ADDRESSES),
+        .is_ctid_key = !version_has(meta_version(s->router->meta), FEATURE_ROW_ADDRESSES),
         .postgres_version = values->postgres_version,
         .is_sealed = s->seal != NULL,
         .is_legacy_comparison = s->seal != NULL && s->seal->is_legacy_comparison,

@@ -370,7 +370,7 @@ struct session_values { /* settings that each statement looks at, as they are me
     bool auto_retry, is_past, is_replica, plain_writes, avoids_inlining;
     bool avoids_pushdown, avoids_indexes, avoids_plan_cache, avoids_batches;
     int postgres_version;
-    bool avoids_catalog_shortcuts, is_ctid_key;
+    bool avoids_catalog_shortcuts;
     bool force_retry, force_replay, force_interrupt;
     bool force_generic_plan, force_custom_plan; /* plan_cache_mode */
     bool avoids_kept_blocks, avoids_overload_control;

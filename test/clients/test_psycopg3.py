@@ -48,8 +48,6 @@ def arrays_of_domains_name_the_domain(c: psycopg.Connection) -> None:
     with c.transaction():
         c.execute("DECLARE played BINARY CURSOR FOR TABLE game")
         assert c.pgconn.exec_(b"FETCH played").get_value(0, 0) == header(score) + seven
-        c.execute("SET LOCAL sherd.domain_arrays = off")
-        assert sent("SELECT s FROM game") == (1007, header(23) + seven)
     other_server = struct.pack("!3I", 1, 99999, 28) + header(99998) + seven
     assert c.pgconn.exec_params(b"SELECT $1::game", [other_server], None, [1]).get_value(0, 0) == b"({7})"
     c.pgconn.prepare(b"scores", b"TABLE game")

@@ -370,7 +370,6 @@ const struct session_values *settings_values(struct session *s)
             .force_generic_plan = strcmp(plan_mode, "force_generic_plan") == 0,
             .force_custom_plan = strcmp(plan_mode, "force_custom_plan") == 0,
             .avoids_catalog_shortcuts = sw.is_off[SWITCH_CATALOG_SHORTCUTS],
-            .is_ctid_key = strcmp(session_setting(s, "sherd.ctid_type"), "key") == 0,
             .postgres_version =
                 postgres_version_parse(session_setting(s, "sherd.postgres_version")),
             .plain_writes = sw.is_off[SWITCH_FAST_WRITES],

@@ -336,8 +336,7 @@ def taken_for_the_key(c):
                          [(5,)]),
                         ("SELECT lag(ctid, 1, '0') OVER (), nullif(ctid, 6) + 1 FROM numbered WHERE k = 5", [(0, 6)]),
                         ("SELECT all_held()", [("{5,6,7}2",)]),
-                        ("EXECUTE by_key(6)", [(6,)]), ("EXECUTE by_key('(0,7)')", [(7,)]),
-                        ("SET LOCAL sherd.ctid_type = key; SELECT ctid, pg_typeof(ctid) FROM named LIMIT 1", [("a", "text")])):
+                        ("EXECUTE by_key(6)", [(6,)]), ("EXECUTE by_key('(0,7)')", [(7,)])):
         same((sql, query(conn, sql)), (sql, wanted))
     wire = Wire(c.port)
     for sql, value, wanted in (("SELECT k FROM numbered WHERE ctid = $1", 6, "6"), ("SELECT k FROM named WHERE ctid = $1", "b", "b"),

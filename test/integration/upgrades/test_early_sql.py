@@ -45,7 +45,6 @@ def columns_hide_system_columns(s):
 
     query(conn, "ALTER TABLE box DROP ctid, ALTER cmin TYPE bigint")
     gives(conn, "SELECT ctid FROM box WHERE ctid = 1", [("(0,1)",)])
-    gives(conn, "SET sherd.ctid_type = key; SELECT ctid FROM box", [(1,)])
     gives(conn, """CREATE TABLE once (p text); CREATE UNIQUE INDEX ON once ((p COLLATE "C"));
                    INSERT INTO once VALUES ('a'), ('a') ON CONFLICT ((p COLLATE "C")) DO NOTHING RETURNING p""", [("a",)])
     gives(conn, """CREATE TABLE twice (p text); CREATE UNIQUE INDEX ON twice (p, (p COLLATE "C"));
