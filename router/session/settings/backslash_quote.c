@@ -28,12 +28,7 @@ struct status *backslash_quote_check(struct session *s, struct slice sql)
     if (is_allowed || !parse_has_escaped_quote(sql)) {
         return NULL;
     }
-    struct status *st =
-        status_hint(status_sql(INVALID, "22P06", "unsafe use of \\' in a string literal"),
-                    "Use '' to write quotes in strings. \\' is insecure in client-only encodings.");
-    if (settings_is_set(s, "backslash_quote")) {
-        return st;
-    }
-    session_notice(s, st, "WARNING"); /* Earlier releases ran it. */
-    return NULL;
+    return status_hint(
+        status_sql(INVALID, "22P06", "unsafe use of \\' in a string literal"),
+        "Use '' to write quotes in strings. \\' is insecure in client-only encodings.");
 }

@@ -173,8 +173,6 @@ def backslash_quote(server: Server) -> None:
     expect_text("".join(said(wire.extended(sql), "ERROR")), "22P06")
     gives(wire, r"""SELECT E'\\', '\', $$E'\'$$ AS "E'\'" /* E'\'' */""", "\\", "\\", r"E'\'")
     wire = connect(server, client_encoding="SJIS")
-    says(wire, sql, "WARNING", "22P06")
-    wire.rows("SET backslash_quote = safe_encoding")
     says(wire, sql, "ERROR", "22P06")
     wire.rows("SET backslash_quote = on")
     says(wire, sql, "WARNING")
