@@ -211,7 +211,7 @@ static struct status *check_not_in_use(struct ddl *d, const Sherd__V1__DatabaseD
 {
     enum { LOOK_MS = 10, WARNING_AFTER_MS = 200, ERROR_AFTER_MS = 5000 };
     const char *mode = env_setting(&d->x->env, "sherd.drop_database_in_use");
-    bool refuses = mode != NULL && strcmp(mode, "error") == 0;
+    bool refuses = mode == NULL || strcmp(mode, "warn") != 0;
     uint64_t until_ns =
         loop_clock_ns(d->router->loop) + ms_to_ns(refuses ? ERROR_AFTER_MS : WARNING_AFTER_MS);
     size_t count = 0;
@@ -229,7 +229,7 @@ static struct status *check_not_in_use(struct ddl *d, const Sherd__V1__DatabaseD
                       "There %s %zu other session%s using the database.", count == 1 ? "is" : "are",
                       count, count == 1 ? "" : "s");
     if (refuses) {
-        return st;
+        return status_hint(st, "End those sessions, or add WITH (FORCE).");
     }
     st = status_hint(st, "It is dropped all the same, because sherd.drop_database_in_use is "
                          "\"warn\". %s",

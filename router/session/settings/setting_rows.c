@@ -306,7 +306,7 @@ static const struct setting_def defs[] = {
     INT("sherd.cpu_weight", "100", 1, 1000, WORKS("integration/operations/test_tenants.py")),
     BOOL("sherd.createrole_needs_admin", "off", WORKS("integration/operations/test_login_identity.py")),
     OTHER("sherd.disable", "", SETTING_SWITCHES, WORKS("integration/queries/test_switches.py")),
-    ENUM("sherd.drop_database_in_use", "warn", "warn|error", WORKS("integration/branches/test_branch_past.py")),
+    ENUM("sherd.drop_database_in_use", "error", "warn|error", WORKS("integration/branches/test_branch_past.py")),
     BOOL("sherd.fast_writes", "on", WORKS("integration/queries/test_switches.py")),
     ENUM("sherd.force_interrupt", "off",
          "off|cancel|timeout|memory|terminate|forwarded_cancel|forwarded_timeout|forwarded_memory",

@@ -93,7 +93,7 @@ def everything(c):
         query(other, "DROP DATABASE first")
         query(other, f"RESTORE DATABASE sherd AS second FROM {url}")
         expect(one(s.connect("second"), "SELECT has_schema_privilege('guest', 'public', 'USAGE')"), "the schema public is closed")
-        query(other, "DROP DATABASE second")
+        query(other, "DROP DATABASE second WITH (FORCE)")
         query(other, f"RESTORE CLUSTER FROM {url}")
         same(whole, dump(s.ports["sql"], "shop", "--create"))
         expect("WARNING" not in "".join(other.notices), other.notices)

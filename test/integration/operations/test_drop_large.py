@@ -144,6 +144,7 @@ def main():
         failpoints.write_text("metadata.purge=lose:1")
         s.environment["SHERD_FAILPOINT"] = f"@{failpoints}"
         conn = s.start().connect()
+        query(conn, "ALTER SYSTEM SET sherd.drop_database_in_use = warn")  # The cases keep sessions in the databases that they drop.
         query(conn, "CREATE TABLE neighbor (id serial PRIMARY KEY); COMMENT ON TABLE neighbor IS 'stays'")
         await_that(lambda: one(conn, "SELECT count(*) FROM pg_database WHERE datname IN ('postgres', 'template1')") == 2, "all databases")
         before = object_keys(s)

@@ -141,6 +141,7 @@ def race(server, admin, write, drop, order, delay=0):
             contextlib.closing(server.connect("sherd" if drop in OF_DATABASE else "d")) as dropper:
         query(writer, {"expiry": "SELECT", "restore": "CREATE PUBLICATION pub", "large": f"{OBJECTS}; {BALLAST}"}.get(drop, OBJECTS))
         query(writer, "SET lock_timeout = 100")
+        query(dropper, "SET sherd.drop_database_in_use = warn")  # Otherwise the writer's session would prevent the race.
         if drop in OF_DATABASE and order in ("open drop", "both open"):
             commit_in_drop(server, admin, writer, write, dropper, DROPS[drop], delay)
         else:
@@ -231,6 +232,7 @@ def drop_after_conflict(server, admin):
         query(reader, "BEGIN; SELECT FROM t")
         query(first, "BEGIN; DROP SCHEMA a")
         query(second, "BEGIN; DROP SCHEMA b")
+        query(dropper, "SET sherd.drop_database_in_use = warn")
         dropping = pool.submit(query, dropper, "DROP DATABASE d")
         for conn in first, reader, second:
             await_that(lambda: query(admin, waiting % conn.get_backend_pid()), "a waiting drop", PATIENCE)
