@@ -99,7 +99,7 @@ struct status *placement_await_regions(struct fiber *f, struct meta_client *c,
                                           "table \"%s\" has replicas outside its regions: %s",
                                           t->name, obstacle),
                                "Rows that are written now are stored there too. \"sherd status\" "
-                               "shows nodes that are down or full.");
+                               "shows nodes that are down or full. A pinned shard does not move.");
         }
         TRY(fiber_sleep(f, ms_to_ns(LOOK_MS)));
     }

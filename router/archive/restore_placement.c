@@ -41,8 +41,8 @@ static bool is_strict(const struct ddl *d, const Sherd__V1__TableDesc *t)
     const char *value = cron_stored_setting(d->catalog, t->database_id, STRICT_PLACEMENT_SETTING);
     value = value != NULL ? value : cron_stored_setting(d->catalog, 0, STRICT_PLACEMENT_SETTING);
     struct datum is_on = DATUM_NULL;
-    return value != NULL &&
-           !status_consume(type_input(d->a, NULL, TYPE_BOOL, -1, slice_str(value), &is_on)) &&
+    return value == NULL ||
+           status_consume(type_input(d->a, NULL, TYPE_BOOL, -1, slice_str(value), &is_on)) ||
            is_on.i != 0;
 }
 
@@ -72,8 +72,13 @@ struct status *restore_place_tables(struct fiber *f, const struct restore *x, st
         if (st == NULL) {
             continue;
         }
-        if (strcmp(st->sqlstate, "55000") != 0 || is_strict(x->d, t)) {
+        if (strcmp(st->sqlstate, "55000") != 0) {
             return st;
+        }
+        if (is_strict(x->d, t)) {
+            return status_hint(
+                st, "%s To go on, run ALTER SYSTEM SET " STRICT_PLACEMENT_SETTING " = off.",
+                st->hint);
         }
         unmet = arena_strdup(d.a, rule.regions);
         LOGW("backup", "%s: %s", run->job->what, st->message);

@@ -336,22 +336,26 @@ static struct status *read_parameters(struct migration *m, const char **out)
 }
 
 /* Runs those of the tables that were made anew, which are still empty, and those that a CASCADE has
- * undone. A placement rule is kept even if the present nodes cannot meet it. */
+ * undone. A placement rule is kept even if the present nodes cannot meet it, and no rows are copied into
+ * a table that has lost its regions. */
 static struct status *restore_parameters(struct migration *m, const char *parameters,
                                          struct findings *f)
 {
     struct steps steps = {0};
     SCOPED_ROWS(r);
-    TRY(sql_rows(&m->cluster, &r,
-                 "SET LOCAL sherd.check_placement = off; SELECT sql FROM " RELATIONS
-                 " JOIN json_to_recordset(%s) AS was (name text, id oid, sql text, options text[])"
-                 " USING (name) WHERE relkind IN ('r', 'p', 'm')"
-                 " AND (r.oid <> id OR NOT options <@ coalesce(reloptions, '{}'))",
-                 sql_literal(m->a, parameters)));
+    TRY(sql_rows(
+        &m->cluster, &r,
+        "SET LOCAL sherd.check_placement = off;"
+        " SELECT sql, EXISTS (SELECT FROM unnest(options) o WHERE o ~ '^regions=') FROM " RELATIONS
+        " JOIN json_to_recordset(%s) AS was (name text, id oid, sql text, options text[])"
+        " USING (name) WHERE relkind IN ('r', 'p', 'm')"
+        " AND (r.oid <> id OR NOT options <@ coalesce(reloptions, '{}'))",
+        sql_literal(m->a, parameters)));
     for (int i = 0; i < r.count; i++) {
         TRY(ARENA_ROOM(m->a, &steps));
-        steps.v[steps.n++] = (struct step){
-            .label = rows_text(&r, i, 0), .sql = rows_text(&r, i, 0), .is_optional = true};
+        steps.v[steps.n++] = (struct step){.label = rows_text(&r, i, 0),
+                                           .sql = rows_text(&r, i, 0),
+                                           .is_optional = !rows_true(&r, i, 1)};
     }
     return schema_run_early(m, &steps, f);
 }

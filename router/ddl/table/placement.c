@@ -86,7 +86,7 @@ struct status *placement_check_options(struct ddl *d, Sherd__V1__TableDesc *t, s
 bool placement_is_strict(const struct ddl *d)
 {
     const char *strict = env_setting(&d->x->env, STRICT_PLACEMENT_SETTING);
-    return strict != NULL && strcmp(strict, "on") == 0;
+    return strict == NULL || strcmp(strict, "off") != 0;
 }
 
 struct table_placing {
@@ -102,7 +102,10 @@ static void place_table(void *ctx, uint32_t id)
     }
     x->error = schema_place_table(x->d->f, x->d->schema, id);
     if (x->error != NULL && strcmp(x->error->sqlstate, "55000") == 0 && x->d->x != NULL) {
-        if (!placement_is_strict(x->d)) {
+        if (placement_is_strict(x->d)) {
+            x->error = status_hint(
+                x->error, "%s To go on, set " STRICT_PLACEMENT_SETTING " to off.", x->error->hint);
+        } else {
             env_notice(&x->d->x->env, x->error, "WARNING");
             x->error = NULL;
         }

@@ -20,6 +20,7 @@
 #include "ddl/copy/move_plan.h"
 #include "placement.h"
 #include "router_internal.h"
+#include "schema/early_placement.h"
 
 #include "metadata/buckets.h"
 
@@ -191,9 +192,12 @@ struct status *sharding_options(struct ddl *d, Sherd__V1__TableDesc *t, size_t n
     if (w.colocate != NULL) {
         const Sherd__V1__TableDesc *near = NULL;
         struct status *st = near_table(d, &w, &near);
-        if (w.has_sharding && w.shards != 0 && status_is(st, STATUS_NOT_FOUND) &&
-            !placement_is_strict(d)) {
+        if (w.has_sharding && w.shards != 0 && status_is(st, STATUS_NOT_FOUND)) {
             /* That is how pg_dump writes the options, and its dump may lack the other table. */
+            if (placement_is_strict(d)) {
+                return status_hint(st, "To create the table without that co-location and its "
+                                       "placement rule, set " STRICT_PLACEMENT_SETTING " to off.");
+            }
             env_notice(&d->x->env,
                        status_sql(INVALID, "01000",
                                   "table \"%s\" is not co-located, and follows no other table's "

@@ -213,7 +213,10 @@ def placement(s):
     database(s, "ruled", ROWS)
     query(db, "SET sherd.check_placement = off")
     query(db, "ALTER DATABASE ruled SET sherd.regions = 'eu'; ALTER DATABASE ruled SET lock_timeout = '9s'")
+    refused(db, "CREATE DATABASE heir TEMPLATE ruled", "55000", "outside its regions")
+    query(db, "ALTER SYSTEM SET sherd.strict_placement = off")
     query(db, "CREATE DATABASE heir TEMPLATE ruled")
+    query(db, "ALTER SYSTEM RESET sherd.strict_placement")
     gives(db, "SELECT setconfig FROM pg_db_role_setting JOIN pg_database d ON d.oid = setdatabase WHERE datname = 'heir'",
           (["sherd.regions=eu"],))
     same([1], [layers(db, "heir")])  # Even so few rows are not copied out of their shard.

@@ -267,10 +267,11 @@ def dumps(s):
     same(["sharding=hash", "shards=2", "colocate_with=tenants"], options(conn, "keyless"))
     tool("pg_restore", "--clean", "--single-transaction", data=older)
     query(conn, "DROP TABLE keyless, invoices, tenants")
-    tool("pg_restore", "--single-transaction", data=older)
-    same(INSIDE[:2], options(conn, "keyless"))
-    query(conn, "SET sherd.strict_placement = on")
     refused(conn, "CREATE TABLE lost (id int) WITH (sharding = 'hash', shards = 3, colocate_with = 'tenants')", "42P01")
+    query(conn, "ALTER DATABASE sherd SET sherd.strict_placement = off")
+    tool("pg_restore", "--single-transaction", data=older)
+    query(conn, "ALTER DATABASE sherd RESET sherd.strict_placement")
+    same(INSIDE[:2], options(conn, "keyless"))
 
 
 if __name__ == "__main__":

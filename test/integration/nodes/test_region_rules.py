@@ -122,11 +122,13 @@ def dropped(c, conn):
     """The rows of a dropped table are kept for a while, and keep their regions and replicas meanwhile."""
     query(conn, "CREATE TABLE secret (id int PRIMARY KEY) WITH (regions = 'a'); INSERT INTO secret VALUES (1)")
     await_nodes(conn, "secret", REGIONS["a"])
-    move = f"shard move {shard_of(conn, 'secret')} --from 1 --to 4"
+    shard = shard_of(conn, "secret")
+    move = f"shard move {shard} --from 1 --to 4"
     query(conn, "DROP TABLE secret")
     c.says(move, 1, "excludes node 4")
     query(conn, "VACUUM FULL")
     c.says(move, 0)
+    c.says(f"shard release {shard}", 0)  # Later tables begin in this shard, and must be able to leave node 4.
     query(conn, "SET LOCAL sherd.check_placement = off; CREATE TABLE many (id int PRIMARY KEY) WITH (replicas = 7)")
     query(conn, "DROP TABLE many")
     c.await_status(lambda s: any("rule of a dropped table" in x for x in s["unmet_rules"]), "the rule outlasts its table")
@@ -147,7 +149,6 @@ def before_the_first_row(c, conn):
         expect({r["node"] for r in last_shard()["replicas"]} == REGIONS["a"], last_shard())
 
     spread("wide")
-    query(conn, "SET sherd.strict_placement = on")
     query(conn, "BEGIN; INSERT INTO wide DEFAULT VALUES; CREATE TABLE fresh WITH (regions = 'a') AS SELECT 1 AS n")
     expect_placed()
     query(conn, "COMMIT")
@@ -158,8 +159,7 @@ def before_the_first_row(c, conn):
     expect(query(conn, "SELECT n FROM fresh JOIN restored USING (n), wide") == [(1,)], "a row is missing")
     nowhere = "SET LOCAL sherd.check_placement = off; CREATE TABLE nowhere () WITH (regions = 'c')"
     fails(conn, nowhere, "55000", "outside its regions")
-    query(conn, "RESET sherd.strict_placement")
-    query(conn, f"BEGIN; {nowhere}; ROLLBACK")
+    query(conn, f"BEGIN; SET LOCAL sherd.strict_placement = off; {nowhere}; ROLLBACK")
     expect_text(conn.notices[-1], "WARNING", "outside its regions")
     query(conn, "DROP TABLE wide, wider, fresh, restored")
     query(conn, "VACUUM FULL")

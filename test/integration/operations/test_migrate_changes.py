@@ -166,6 +166,8 @@ def regions_and_configuration(pg, cluster):
     conn = m.in_cluster()
     each(conn, "SET sherd.check_placement = off", "ALTER TABLE whole SET (regions = 'eu')",
          "CREATE EXTENSION pg_stat_statements")
+    expect_text(m.run("start", "--recopy", "public.part", code=1), "outside its regions")
+    query(conn, "ALTER DATABASE lent SET sherd.strict_placement = off")
     m.run("start", "--recopy", "public.part")
     same([(1,)], query(conn, "SELECT count(*) FROM pg_stat_statements WHERE query LIKE 'ALTER TABLE public.part SET (regions%'"))
     same([(["eu"], True)], query(conn, "SELECT regions, is_inherited FROM sherd_placement_rules WHERE name = 'part'"))
