@@ -4,7 +4,7 @@
 struct status *replication_risk(const struct plan_env *env, struct status *warning)
 {
     const char *setting = env_setting(env, STRICT_REPLICATION_SETTING);
-    if (setting == NULL || strcmp(setting, "on") != 0) {
+    if (setting != NULL && strcmp(setting, "off") == 0) {
         env_notice(env, warning, "WARNING");
         return NULL;
     }

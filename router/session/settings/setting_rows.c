@@ -344,7 +344,7 @@ static const struct setting_def defs[] = {
     BOOL("sherd.split_tables", "off", WORKS("integration/queries/test_switches.py")),
     MEMORY("sherd.storage_quota", "0", "MB", 0, WORKS("integration/operations/test_quota.py")),
     BOOL("sherd.strict_placement", "on", WORKS("integration/nodes/test_region_rules.py")),
-    BOOL("sherd.strict_replication", "off", WORKS("integration/streams/test_slots.py")),
+    BOOL("sherd.strict_replication", "on", WORKS("integration/streams/test_slots.py")),
     BOOL("sherd.use_indexes", "on", WORKS("integration/queries/test_switches.py")),
     FIXED("ssl", "off"),
     FIXED("ssl_library", "OpenSSL"),

@@ -149,11 +149,9 @@ def changes_that_outdate_a_plan(s):
     with HeldUp(s, "keyless", "ADD PRIMARY KEY (id)"):
         query(conn, "CREATE TABLE waits (id int PRIMARY KEY) WITH (colocate_with = 'keyless')")
     is_one_commit(s, conn, "INSERT INTO waits VALUES (7) ON CONFLICT (id) DO UPDATE SET id = 7; UPDATE keyless SET id = 7 WHERE id = 7")
-    query(conn, "ALTER DATABASE sherd SET sherd.strict_replication = on")
     with HeldUp(s, "invoices", "DROP CONSTRAINT invoices_pkey, ADD PRIMARY KEY (tenant, number)", "55000"):
         query(conn, "SELECT pg_create_logical_replication_slot(s, 'test_decoding') FROM unnest('{first,second}'::name[]) s")
     query(conn, "SELECT pg_drop_replication_slot(s) FROM unnest('{first,second}'::name[]) s")
-    query(conn, "ALTER DATABASE sherd RESET sherd.strict_replication")
     user = s.connect()
     query(user, "BEGIN; CREATE TABLE late (id int) WITH (colocate_with = 'other')")
     query(conn, "SET lock_timeout = 100")

@@ -39,9 +39,11 @@ def options_in_dumps(_, cluster):
 def copy_beside_rows(source, cluster):
     pair = Pair(source, cluster, "beside", """CREATE TABLE keyed (a int UNIQUE); CREATE TABLE empty (a int); INSERT INTO keyed VALUES (1);
         CREATE TABLE whole (a int) PARTITION BY LIST (a); CREATE TABLE part PARTITION OF whole DEFAULT; INSERT INTO whole VALUES (1)""",
-                "FOR ALL TABLES WITH (publish_via_partition_root)").subscribe("enabled = false")
+                "FOR ALL TABLES WITH (publish_via_partition_root)")
+    query(pair.here, "SET sherd.strict_replication = off")
+    pair.subscribe("enabled = false")
     expect(re.findall(r'"(\w+)" has rows and no key', "".join(pair.here.notices)) == ["whole"], pair.here.notices)
-    query(pair.here, "SET sherd.strict_replication = on; CREATE PUBLICATION onward FOR TABLE keyed, empty")
+    query(pair.here, "RESET sherd.strict_replication; CREATE PUBLICATION onward FOR TABLE keyed, empty")
     query(pair.here, "SELECT pg_create_logical_replication_slot('onward', 'pgoutput')")
     again = "ALTER SUBSCRIPTION beside REFRESH PUBLICATION WITH (copy_again = 'public.keyed')"
     query(pair.here, again)

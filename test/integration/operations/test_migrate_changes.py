@@ -667,7 +667,6 @@ def publications_of_the_user(pg, cluster):
     query(here, "CREATE PUBLICATION everything FOR ALL TABLES")
     expect_text(m.run("start", "--recopy", "public.other"), "public.other of the publication everything is made anew")
     query(here, "SELECT pg_create_logical_replication_slot('mine', 'test_decoding')")
-    query(here, "ALTER DATABASE published SET sherd.strict_replication = on")
     m.run("start", "--recopy", "public.t")
     same([("TRUNCATE",), ("INSERT",)], query(here, """SELECT split_part(data, ': ', 2) FROM pg_logical_slot_get_changes('mine', NULL, NULL)
         WHERE data LIKE 'table public.t:%'"""))

@@ -404,10 +404,10 @@ def snapshot_before_start(stack):
     b.nodes.start(3)
     for node in 2, 3:
         with contextlib.closing(b.nodes.connect_retry(node)) as importer:
+            query(importer, "SET sherd.strict_replication = off")
             query(importer, f"BEGIN ISOLATION LEVEL REPEATABLE READ; SET TRANSACTION SNAPSHOT '{name}'")
             same(["newer than the imported snapshot" in text for text in importer.notices], [True] * (node == 3))
     with contextlib.closing(b.nodes.connect(3)) as importer:
-        query(importer, "SET sherd.strict_replication = on")
         expect_text(failure(importer, f"BEGIN ISOLATION LEVEL REPEATABLE READ; SET TRANSACTION SNAPSHOT '{name}'"), "55000")
 
 

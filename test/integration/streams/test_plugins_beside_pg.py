@@ -196,6 +196,7 @@ def outputs(port, plugins):
     query(conn, SCHEMA)
     for plugin in plugins:
         query(conn, "SELECT pg_create_logical_replication_slot(%s, %s)", (plugin, plugin))
+    query(conn, "SET sherd.strict_replication = off")  # A key changes, and the slots might be read in slices.
     for sql in CHANGES:
         query(conn, sql)
     end = lsn_number(query(conn, "SELECT pg_current_wal_lsn()")[0][0])

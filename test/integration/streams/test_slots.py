@@ -175,7 +175,7 @@ def changed_keys(_, db):
 def warnings(_, db):
     def warns(sql, text):
         db.notices.clear()
-        query(db, sql)
+        query(db, f"SET LOCAL sherd.strict_replication = off; {sql}")
         return text in "".join(db.notices)
 
     query(db, "CREATE TABLE rekeyed AS SELECT -g AS a, g AS b FROM generate_series(1, 200) g; CREATE TABLE unsliced AS SELECT 1 AS a")
@@ -192,7 +192,7 @@ def warnings(_, db):
                               ("DROP CONSTRAINT rekeyed_pkey", True), ("ADD c serial", False), ("ADD PRIMARY KEY (c)", True),
                               ("ALTER c TYPE int USING c + 1000", True), ("ALTER b TYPE text USING b || 'x'", False)):
             if moves:
-                refused(db, f"SET sherd.strict_replication = on; ALTER TABLE rekeyed {change}", "55000", "other slices")
+                refused(db, f"ALTER TABLE rekeyed {change}", "55000", "other slices")
             expect(warns(f"ALTER TABLE rekeyed {change}", "other slices") == moves, change)
 
 

@@ -196,10 +196,9 @@ def tables_come_and_go(c, _):
     with tempfile.TemporaryDirectory(dir=c.dir) as folder:
         w.rows(f"BACKUP DATABASE later TO 'file://{folder}/b'")
         w.rows("DROP TABLE s.b")
-        w.rows("SET sherd.strict_replication = on")
         said = str(w.query(f"RESTORE TABLE s.b FROM 'file://{folder}/b'"))
         expect("55000" in said, said)
-        w.rows("RESET sherd.strict_replication")
+        w.rows("SET sherd.strict_replication = off")
         said = str(w.query(f"RESTORE TABLE s.b FROM 'file://{folder}/b'"))
         expect("slots will not get the restored rows" in said, said)
     w.rows("INSERT INTO s.b VALUES (8)")
