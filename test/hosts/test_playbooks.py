@@ -205,14 +205,6 @@ def login_rules_do_not_stop_the_health_check():
         expect(r.returncode == 0, r.stdout + r.stderr)
 
 
-def a_new_cluster_gets_strict_settings():
-    with Cluster(1) as c:
-        node = {"sherd_node": 1, "sherd_host": "127.0.0.1", "sherd_grpc_port": c.port + 1, "sherd_password": "unused",
-                "sherd_bin_dir": os.path.abspath(BIN)}
-        expect_text(run_tasks(c.dir, "new_cluster", {"sherd": {"hosts": {"one": node}}}).stdout, "changed=1", "failed=0")
-        expect_text(c.cli("sql", "-h", f"127.0.0.1:{c.port + 1}", "-c", "SHOW sherd.drop_database_in_use").stdout, "error")
-
-
 def the_unit_is_sound():
     if shutil.which("systemd-analyze") is None:
         return "no systemd-analyze here"
@@ -373,7 +365,7 @@ def main():
         return run_cases([(f.__name__.replace("_", " "), f) for f in (
             playbooks_are_well_formed, every_variable_is_specified,
             templates_are_rendered, configurations_are_taken, bad_settings_are_found, unsafe_inventories_are_refused,
-            the_manual_passes_check_mode, login_rules_do_not_stop_the_health_check, a_new_cluster_gets_strict_settings,
+            the_manual_passes_check_mode, login_rules_do_not_stop_the_health_check,
             units_allow_what_the_server_needs, every_installation_has_certificate_authorities,
             the_unit_is_sound, the_rules_are_sound, packages_are_those_of_the_libraries, what_is_amiss_is_told,
             a_rollback_keeps_new_keys, the_scaling_table_is_right)])

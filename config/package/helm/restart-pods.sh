@@ -44,7 +44,7 @@ evict() {
         kubectl create --raw "/api/v1/namespaces/$namespace/pods/$1/eviction" -f - >/dev/null
 }
 
-said='' has_replaced=false
+said=''
 while true; do
     fields=$(kubectl get -n "$namespace" "statefulset/$release" \
         -o 'jsonpath={.metadata.generation},{.status.observedGeneration},{.status.updateRevision},{.spec.replicas}')
@@ -65,7 +65,6 @@ while true; do
         for pod in "${stopped[@]}"; do
             kubectl delete -n "$namespace" "pod/$pod" --ignore-not-found --wait=false >/dev/null
             echo "replacing $pod, which is not running"
-            has_replaced=true
         done
         for pod in "${outdated[@]}"; do
             if [[ ${#unready[@]} = 0 || ${unready[*]} = "$pod" ]]; then
@@ -86,4 +85,3 @@ while true; do
     sleep 1
 done
 echo "All pods of $release are up to date and ready."
-! $has_replaced || echo "If the installation had failed, run helm upgrade once more, which applies the settings for production."

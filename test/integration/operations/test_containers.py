@@ -15,8 +15,7 @@ import threading
 import yaml
 
 import conda
-from cluster import BIN, query
-from server import Failed, Server, expect, expect_text, run_cases
+from server import Failed, expect, expect_text, run_cases
 
 PACKAGE = pathlib.Path(__file__).resolve().parents[3] / "config/package"
 TOOLS = conda.bin_folder("containers")
@@ -95,20 +94,6 @@ def a_node_gets_no_key_of_another(folder):
         run(folder, *(word.replace("/etc/sherd", folder) for word in init["command"]), POD_NAME=pod_name)
         copies = {path.name: (path.read_text(), path.lstat().st_mode & 0o777) for path in volumes["own-certs"].iterdir()}
         expect(copies == {name: (issue + name, 0o400) for name in (*shared, f"node.{node}.crt", f"node.{node}.key")}, copies)
-
-
-def only_a_new_cluster_gets_strict_settings(folder):
-    (container,) = render(folder, "--set=insecure=false,tlsSecret=c")["Job"]["spec"]["template"]["spec"]["containers"]
-    (script,) = (v["value"] for v in container["env"] if v["name"] == "SCRIPT")
-    os.symlink(os.path.abspath(f"{BIN}/sherd"), f"{folder}/sherd")
-    shown = "SELECT current_setting('sherd.drop_database_in_use'), current_setting('sherd.strict_placement')"
-    with Server().start() as s:
-        for sql, wanted in (("CREATE TABLE t ()", ("warn", "off")), ("DROP TABLE t", ("error", "on")),
-                            ("ALTER SYSTEM SET sherd.strict_placement = off", ("error", "off"))):
-            query(s.connect(), sql)
-            run(folder, *container["command"], SCRIPT=script, SERVICE=f"127.0.0.1:{s.ports['grpc']}")
-            expect(query(s.connect(), shown) == [wanted], sql)
-        expect(query(s.connect(), "SHOW sherd.strict_replication") == [("on",)], "sherd.strict_replication")
 
 
 def loops_follow_the_request(folder):
@@ -233,14 +218,9 @@ def a_stopping_pod_forces_its_drain_last(folder):
 
 
 def a_failed_installation_can_be_repaired(folder):
-    job = render(folder, "--is-upgrade")["Job"]
-    expect_text(job["metadata"]["annotations"]["helm.sh/hook"], "post-upgrade")
-    pathlib.Path(folder, "sherd").write_text("#!/bin/sh\nexit 2\n")
-    pathlib.Path(folder, "sherd").chmod(0o755)
-    expect_text(run(folder, *job["spec"]["template"]["spec"]["containers"][0]["command"]), "no settings were applied")
     pods = "db-0 old,False,,Pending,ErrImagePull\ndb-1 old,,,Pending,\ndb-2 old,False,,Running,CrashLoopBackOff\n"
     said, done = restart_pods(folder, pods)
-    expect(done == ["deleted db-2", "deleted db-1", "deleted db-0"] and "helm upgrade" in said, (said, done))
+    expect(done == ["deleted db-2", "deleted db-1", "deleted db-0"], (said, done))
 
 
 def haproxy_accepts_the_balancer(folder):
@@ -273,7 +253,7 @@ if __name__ == "__main__":
     with tempfile.TemporaryDirectory(prefix="sherd-test-") as top:
         sys.exit(run_cases([(case.__name__.replace("_", " "), lambda case=case: case(tempfile.mkdtemp(dir=top))) for case in (
             a_new_node_id_restarts_no_other_pod, loops_follow_the_request, the_platform_may_choose_the_user, haproxy_accepts_the_balancer,
-            the_version_is_a_value, only_a_new_cluster_gets_strict_settings, a_node_gets_no_key_of_another,
+            the_version_is_a_value, a_node_gets_no_key_of_another,
             only_removed_nodes_are_scaled_away, a_node_listens_on_the_family_of_its_pod, the_ca_of_kubernetes_is_where_the_manual_says,
             a_stopping_pod_forces_its_drain_last, a_failed_installation_can_be_repaired,
             an_installed_claim_template_keeps_its_size, pods_restart_only_while_the_others_are_ready, compose_shares_the_machine)]))

@@ -19,11 +19,6 @@
       failed_when: not sherd_is_refused | bool
       when: sherd_done.stdout | default('') != '42'
 
-- name: Set up a new cluster
-  ansible.builtin.import_tasks: new_cluster.yaml
-  throttle: 1
-  when: not ansible_check_mode and 'router' in sherd_roles
-
 - name: Look at the port of PostgreSQL clients
   ansible.builtin.wait_for:
     host: "{{ sherd_host }}"

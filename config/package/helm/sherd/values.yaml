@@ -80,10 +80,6 @@ balancer:
 # PreferClose makes the Services prefer a pod in the client's zone. It needs Kubernetes 1.31.
 trafficDistribution: ""
 
-# After an installation or an upgrade, a Job runs the ALTER SYSTEM statements of docs/operating/production.md, unless the cluster has
-# tables or databases already. Helm waits for it.
-productionSettings: true
-
 clusterDomain: cluster.local
 serviceType: ClusterIP
 # With a serviceType of LoadBalancer or NodePort, Local keeps the clients' addresses for login rules, throttling and the audit log.
