@@ -1,4 +1,5 @@
 # Restores a whole cluster into an empty one, or a database or a table. It overwrites no table (docs/operating/backup.md).
+# Restored jobs and row TTLs are paused. The output has the statements that resume them.
 #
 #   ansible-playbook restore.yaml -e place=URL_OR_ARCHIVE [-e database=shop] [-e table=orders] [-e new_name=before]
 #                                 [-e moment=2026-12-18T10:05:00Z]

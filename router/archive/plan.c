@@ -934,6 +934,8 @@ struct status *template_plan(struct fiber *f, struct job_run *run)
                                 .moment = m->to,
                                 .job = job,
                                 .pauses_jobs = x->options.pauses_jobs,
+                                .pauses_by_default =
+                                    x->options.as_of != 0 && !x->options.names_pause,
                                 .request = x,
                                 .is_branch = x->is_branch};
     struct status *st = restore_plan(f, run, &wish);

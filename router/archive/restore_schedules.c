@@ -117,9 +117,9 @@ static bool is_copy(const struct announcement *x)
 
 static void announce_start(const struct announcement *x, struct status *notice)
 {
-    if (x->started_ttls + x->started_jobs == 1) {
-        notice = status_hint(notice, "The option pause_jobs = true of %s prevents this.",
-                             is_copy(x) ? "CREATE DATABASE" : "RESTORE");
+    if (is_copy(x) && x->started_ttls + x->started_jobs == 1) {
+        notice =
+            status_hint(notice, "The option pause_jobs = true of CREATE DATABASE prevents this.");
     }
     job_notice(x->run->active, notice);
 }

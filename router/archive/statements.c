@@ -242,7 +242,7 @@ static struct status *verify_by_trial(struct ddl *d, struct statement *s)
     if (s->c.archive == NULL) {
         return status_hint(status_new(UNSUPPORTED, "a trial restore needs the name of an archive"),
                            "It compares the backup with this cluster. To try other backups, run "
-                           "RESTORE ... WITH (pause_jobs = true) and \"sherd check\".");
+                           "RESTORE and \"sherd check\".");
     }
     Sherd__V1__ArchiveDesc *x;
     TRY(site_need_writable(d->router, "a trial restore"));
@@ -402,9 +402,8 @@ static struct status *restore(struct ddl *d, struct statement *s)
     options.rate_mb = RATE_MB_DEFAULT;
     const struct version *version = meta_version(d->router->meta);
     TRY(c->level == LEVEL_ROLE ? version_need(version, FEATURE_RESTORE_OPTIONS) : NULL);
-    /* Jobs and TTLs would delete the rows again that a restore to the past is to recover. */
-    bool pauses_by_default =
-        c->moment != NULL && !status_consume(pause_jobs_check_version(d->router));
+    /* Jobs and TTLs would delete rows that the restore is to recover, or repeat the original's work. */
+    bool pauses_by_default = !status_consume(pause_jobs_check_version(d->router));
     bool pauses_jobs = false, is_own = true;
     for (int i = 0; i < c->options.n; i++) {
         const struct command_option *o = &c->options.v[i];

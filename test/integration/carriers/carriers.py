@@ -180,7 +180,7 @@ INTENDED = [
     # As in PostgreSQL, a template does not pass on the properties of the database itself.
     (r".database:", BRANCHES | TEMPLATES),
     (r".database access:", TEMPLATES),
-    (r"\+database access: .*sherd.pause_jobs", BRANCHES),
+    (r"\+database access: .*sherd.pause_jobs", BRANCHES | RESTORES),
     # RESTORE DATABASE creates the roles that it needs, without their attributes.
     (r".role( setting)?:", {restore_elsewhere}),
     # After a possible loss of commits, sequences skip the values that may have been drawn.

@@ -69,7 +69,7 @@ def set_up(c):
 def rehearsal(c):
     with Server(values={"backup.directories": f"[{c.dir}]"}).start() as s:
         db = s.connect()
-        done = c.cli("restore", "--pause-jobs", "-p", str(s.ports["grpc"]), c.url)
+        done = c.cli("restore", "-p", str(s.ports["grpc"]), c.url)
         says_paused(done.stdout + done.stderr, "shop")
         expect('"postgres"' not in done.stdout + done.stderr, "a database with nothing to pause was paused")
         with contextlib.closing(s.connect("shop")) as shop:
@@ -83,8 +83,8 @@ def rehearsal(c):
             is_emptied(shop, "visits")
             gives(shop, "SELECT count(*), (SELECT bool_or(active) FROM cron.job WHERE jobname = 'retired') FROM kept", (1, False))
         query(db, "DROP DATABASE shop WITH (FORCE)")
-        done = c.cli("restore", "--database", "shop", "-p", str(s.ports["grpc"]), c.url)
-        expect_text(done.stdout + done.stderr, STARTED_TTL.format("shop"), STARTED_JOB, "pause_jobs", "public.kept RESET (ttl_pause)")
+        done = c.cli("restore", "--start-jobs", "--database", "shop", "-p", str(s.ports["grpc"]), c.url)
+        expect_text(done.stdout + done.stderr, STARTED_TTL.format("shop"), STARTED_JOB, "public.kept RESET (ttl_pause)")
         expect("retired" not in done.stdout + done.stderr, "an inactive job is named")
         comes(s.connect("shop"), "TABLE payouts")
 
@@ -112,9 +112,9 @@ def database_beside_its_original(c):
 
 def tables(c):
     db = c.connect()
-    said = notices_of(db, f"RESTORE TABLE shop.public.visits AS \"Old visits\" FROM '{c.url}' WITH (pause_jobs = true)")
+    said = notices_of(db, f"RESTORE TABLE shop.public.visits AS \"Old visits\" FROM '{c.url}'")
     expect_text(said, "is paused", 'ALTER TABLE public."Old visits" RESET (ttl_pause)')
-    expect_text(notices_of(db, f"RESTORE TABLE shop.public.visits FROM '{c.url}'"), STARTED_TTL.format("sherd"))
+    expect_text(notices_of(db, f"RESTORE TABLE shop.public.visits FROM '{c.url}' WITH (pause_jobs = false)"), STARTED_TTL.format("sherd"))
     is_emptied(db, "visits")
     gives(db, "SELECT state, started FROM sherd_row_ttl WHERE tablename = 'Old visits'", ("paused", None))
     query(db, 'ALTER TABLE "Old visits" RESET (ttl_pause)')
@@ -125,7 +125,7 @@ def tables(c):
 def copies(c):
     db = c.connect()
     says_paused(notices_of(db, "CREATE DATABASE calm TEMPLATE shop pause_jobs = true"), "calm")
-    expect_text(notices_of(db, "CREATE DATABASE lively TEMPLATE shop"), STARTED_TTL.format("lively"))
+    expect_text(notices_of(db, "CREATE DATABASE lively TEMPLATE shop"), STARTED_TTL.format("lively"), "pause_jobs")
     query(db, "CREATE DATABASE empty pause_jobs = true")
     with (contextlib.closing(c.connect(database="calm")) as calm, contextlib.closing(c.connect(database="lively")) as lively,
           contextlib.closing(c.connect(database="empty")) as empty):

@@ -296,7 +296,8 @@ def past(a, _):
     query(db, "BACKUP v")
     expect_text(said(db, f"RESTORE TABLE t AS paused FROM v AT {moment}"), "RESET (ttl_pause)")
     expect_text(said(db, f"RESTORE DATABASE visits AS paused FROM v AT {moment}"), "RESET sherd.pause_jobs")
-    expect_text(said(db, "RESTORE TABLE t AS newest FROM v"), "started the row TTL")
+    expect_text(said(db, "RESTORE TABLE t AS newest FROM v"), "RESET (ttl_pause)")
+    expect_text(said(db, f"CREATE DATABASE earlier TEMPLATE visits AS_OF '{moment}'"), "RESET sherd.pause_jobs")
     expect_text(restore_command(a, "-d", "visits", "--as", "started", "--at", str(moment), "--start-jobs", "v"), "started the row TTL")
     query(db, "SET TimeZone = 'Asia/Tokyo'")
     for sql, zone in (("RESTORE TABLE t AS u FROM v AT '{}'", "the session's"), ("CREATE DATABASE u TEMPLATE visits AS_OF '{}'", "UTC")):

@@ -338,7 +338,7 @@ def copies(c):
                           stdout=subprocess.PIPE).stdout
     expect_text(dump, "COPY cron.job (", "GRANT USAGE ON SCHEMA cron TO ann", "ttl_expire_after='1 day'")
     query(db, f"BACKUP DATABASE sherd TO 'file://{c.dir}/backup'")
-    query(db, f"RESTORE DATABASE sherd AS restored FROM 'file://{c.dir}/backup'")
+    query(db, f"RESTORE DATABASE sherd AS restored FROM 'file://{c.dir}/backup' WITH (pause_jobs = false)")
     query(db, "CREATE DATABASE loaded")
     for name in "restored", "loaded":
         query(db, f"ALTER SYSTEM SET cron.database_name = {name}")
