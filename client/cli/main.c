@@ -435,7 +435,7 @@ static const struct command {
      "  --ignore-regions  apply placement rules without the regions that this site lacks\n"
      "  --after-restart wait|proceed\n"
      "                    if a node of the primary starts and hears nothing from the other site,\n"
-     "                    the primary waits read-only, or accepts writes (default proceed)\n"
+     "                    the primary waits read-only, or accepts writes (default wait)\n"
      "  --no-wait         do not wait for the first copy\n"
      "  --at TIME         keep only the commits up to this time, which a delay has held back\n"
      "  --accept-loss     promote even if the primary cannot be reached\n"

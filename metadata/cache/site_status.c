@@ -78,6 +78,11 @@ bool site_is_waiting(const Sherd__V1__SiteDesc *site)
            site->change->is_self_demoted;
 }
 
+bool site_chooses_wait(const Sherd__V1__SiteDesc *site)
+{
+    return site->waits_after_restart || !site->proceeds_after_restart;
+}
+
 /* The hold follows the standby's newest mark. One that was taken for a first copy or a comparison
  * stands for no mark until the standby has reported one. */
 static void read_primary(struct meta_client *c, const Sherd__V1__StandbyFeed *feed,
@@ -141,6 +146,7 @@ bool site_status_read(struct meta_client *c, struct arena *a, int64_t now_ms,
         site->waits_after_restart = feed->waits_after_restart;
         read_primary(c, feed, out);
     } else {
+        site->waits_after_restart = site_chooses_wait(site);
         read_standby(c, a, out);
     }
     out->stored_ms = out->stored_ms != 0 ? out->stored_ms : meta_time_ms(c, out->stored);

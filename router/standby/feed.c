@@ -18,6 +18,7 @@
 #include "catalog/site.h"
 #include "ddl/copy/copy_job.h"
 #include "metadata/site.h"
+#include "metadata/site_status.h"
 #include "sql/collator.h"
 
 #include <inttypes.h>
@@ -47,6 +48,11 @@ static void put_record(struct ddl *d, const Sherd__V1__StandbyFeed *feed, uint64
     hold_put(d, HOLD_OF_FEED, ts);
 }
 
+static bool can_wait(const struct ddl *d)
+{
+    return version_has(meta_version(d->router->meta), FEATURE_WAIT_AFTER_RESTART);
+}
+
 void feed_put(struct ddl *d, const Sherd__V1__SiteDesc *site, uint64_t ts, uint64_t epoch)
 {
     Sherd__V1__StandbyFeed feed = SHERD__V1__STANDBY_FEED__INIT;
@@ -54,7 +60,7 @@ void feed_put(struct ddl *d, const Sherd__V1__SiteDesc *site, uint64_t ts, uint6
     feed.pair_id = site->pair_id;
     feed.promotions = site->promotions;
     feed.hold_ms = hold_ms_or_default(site->hold_ms);
-    feed.waits_after_restart = site->waits_after_restart;
+    feed.waits_after_restart = site_chooses_wait(site) && can_wait(d);
     feed.moved_ms = loop_wall_ms(d->router->loop);
     put_record(d, &feed, ts);
 }
@@ -289,8 +295,7 @@ static struct status *poll(struct ddl *d, struct arena *a, const Sherd__V1__Stan
     TRY(meta_timestamp(d->f, meta, &x.reply->now));
     /* M5: the standby reads no moment before it is stored here, so every older copy is recognized. */
     feed->confirmed = max_u64(feed->confirmed, x.reply->now);
-    feed->waits_after_restart = q->waits_after_restart && version_has(meta_version(d->router->meta),
-                                                                      FEATURE_WAIT_AFTER_RESTART);
+    feed->waits_after_restart = q->waits_after_restart && can_wait(d);
     TRY(site_hear_poll(d));
     TRY(move_hold(d, q, feed));
     x.reply->confirmed = feed->confirmed;

@@ -24,6 +24,7 @@
 #include "ddl/copy/copy_job.h"
 #include "metadata/cluster_time.h"
 #include "metadata/rescue.h"
+#include "metadata/site_status.h"
 #include "sql/collator.h"
 
 enum {
@@ -297,7 +298,7 @@ static struct status *poll_primary(struct fiber *f, struct rounds *x)
         poll.borders_hash = get_u64(borders.data);
     }
     poll.hold_ms = x->run->site->hold_ms;
-    poll.waits_after_restart = x->run->site->waits_after_restart;
+    poll.waits_after_restart = site_chooses_wait(x->run->site);
     q.poll = &poll;
     TRY(rounds_call(f, x, &x->links[0], &q, a, &reply));
     TRY(need_answer(reply->polled));

@@ -185,6 +185,7 @@ static void learn_settings(Sherd__V1__SiteDesc *site, const Sherd__V1__SiteDesc 
     site->delay_ms = other->delay_ms;
     site->hold_ms = other->hold_ms;
     site->waits_after_restart = other->waits_after_restart;
+    site->proceeds_after_restart = other->proceeds_after_restart;
 }
 
 static void begin_demotion(Sherd__V1__SiteDesc *site)

@@ -11,6 +11,7 @@
 #include "base/check.h"
 #include "ddl/copy/copy_job.h"
 #include "ddl/table/temporary.h"
+#include "metadata/site_status.h"
 #include "router_shared.h"
 
 /* From this size on, a write is most likely a load of new keys, which is cheaper as a run (bulk/load.h). */
@@ -37,7 +38,7 @@ static bool is_same_run(const Sherd__V1__SiteDesc *began, const Sherd__V1__SiteD
     return now != NULL && now->incarnation == began->incarnation && now->role == began->role &&
            now->pair_id == began->pair_id && now->promotions == began->promotions &&
            now->delay_ms == began->delay_ms && now->hold_ms == began->hold_ms &&
-           now->waits_after_restart == began->waits_after_restart &&
+           site_chooses_wait(now) == site_chooses_wait(began) &&
            now->comparisons == began->comparisons &&
            strcmp(now->connection, began->connection) == 0;
 }

@@ -477,6 +477,7 @@ static void set_options(const struct statement *x, Sherd__V1__SiteDesc *site)
     site->ignores_regions = x->ignores_regions >= 0 ? x->ignores_regions : site->ignores_regions;
     if (x->waits_after_restart >= 0) {
         site->waits_after_restart = x->waits_after_restart;
+        site->proceeds_after_restart = !x->waits_after_restart;
     }
 }
 

@@ -31,6 +31,8 @@ const char *site_time_text(struct meta_client *c, struct arena *a, uint64_t mome
 
 /* M14: whether this is a primary that is read-only until the other site or the operator answers. */
 bool site_is_waiting(const Sherd__V1__SiteDesc *site);
+/* M14: whether the pair's primary is to wait. It is, unless the operator has chosen otherwise. */
+bool site_chooses_wait(const Sherd__V1__SiteDesc *site);
 #define SITE_WAITING_HINT                                                                          \
     "Restore the link between the sites. If you are sure that the other site has not been "        \
     "promoted, run \"sherd standby resume\" on this one."

@@ -165,7 +165,8 @@ def main():
         failpoints.write_text("metadata.purge=lose:1")
         expect_hidden(s.start(PATIENCE))
 
-        query(standby.start().connect(), f"CREATE STANDBY 'host=127.0.0.1 port={s.ports['sql']} user=sherd'")
+        query(standby.start().connect(),
+              f"CREATE STANDBY 'host=127.0.0.1 port={s.ports['sql']} user=sherd' WITH (after_restart = 'proceed')")
         follow(standby, s)
         s.stop(seconds=PATIENCE)
         subprocess.run([os.path.join(os.path.dirname(SHERDD), "sherd"), "standby", "promote", "--accept-loss", "-h", "127.0.0.1",

@@ -393,9 +393,12 @@ def lost_records(stack):
           ("type public.spans", "sherd", None)])
 
 
+PROCEED = "--after-restart", "proceed"  # Then only the delay of logins and jobs protects a replaced primary.
+
+
 def late_jobs(stack):
     """An old primary that starts an hour later completes no move and no index, which would rule out a rejoin."""
-    a, b = pair(stack, "CREATE TABLE t (k int PRIMARY KEY) WITH (sharding = 'hash', shards = 2); CREATE TABLE u (k int)")
+    a, b = pair(stack, "CREATE TABLE t (k int PRIMARY KEY) WITH (sharding = 'hash', shards = 2); CREATE TABLE u (k int)", *PROCEED)
     query(blocker := a.nodes.connect(), "BEGIN; INSERT INTO t VALUES (0); INSERT INTO u VALUES (0)")
     begin_job(a, "ALTER TABLE t SET (shards = 4)", "switching")
     begin_job(a, "CREATE INDEX CONCURRENTLY ON u (k)", "building")
@@ -423,7 +426,7 @@ def late_jobs(stack):
 
 def late_start(stack):
     """An old primary that starts an hour later lets no client write, and no login create a role, before the new one has called."""
-    a, b = pair(stack, "CREATE TABLE t (k int)")
+    a, b = pair(stack, "CREATE TABLE t (k int)", *PROCEED)
     key, keys = Key("one"), pathlib.Path(a.nodes.dir, "keys")
     keys.write_text(json.dumps({"keys": [key.public()]}))
     rule = {"method": "jwt", "issuer": "id", "audience": "sherd", "keys_file": str(keys), "create_roles": True}
@@ -457,7 +460,7 @@ def late_start(stack):
 
 def replaced_primary(stack):
     """The first site is down, and cannot ask the second one, which has been promoted."""
-    b, a = pair(stack, "CREATE TABLE t (k int)")
+    b, a = pair(stack, "CREATE TABLE t (k int)", *PROCEED)
     a.standby("switchover")
     b.catch_up(a)
     a.standby("set", nowhere())
@@ -528,7 +531,7 @@ def call_through_balancer(stack):
 
 def absent_standby(stack):
     """A primary whose standby has long been silent fails the probe of a deployment until it lets clients in."""
-    a, b = pair(stack, "CREATE TABLE t (k int)")
+    a, b = pair(stack, "CREATE TABLE t (k int)", *PROCEED)
     b.catch_up(a)
     b.nodes.process.send_signal(signal.SIGSTOP)
     for _ in "silent", "refusing":
@@ -548,7 +551,7 @@ def waiting_pair(stack):
     a, b = site(stack), site(stack)
     a.sql("CREATE TABLE t (k serial)")
     link = stack.enter_context(contextlib.closing(Link(a.ports[0])))
-    b.standby("create", f"host=127.0.0.1 port={link.port} user=sherd", "--after-restart", "wait")
+    b.standby("create", f"host=127.0.0.1 port={link.port} user=sherd")
     a.becomes(after_restart="wait")
     b.catch_up(a)
     return a, b, link
@@ -632,7 +635,7 @@ def wait_of_all_nodes(stack):
     with Servers(3) as c:
         a, b = Site(c[1]), site(stack)
         a.sql("CREATE TABLE t (k int)")
-        b.standby("create", a.connection, "--after-restart", "wait")
+        b.standby("create", a.connection)
         a.becomes(after_restart="wait")
         b.kill()
         c.kill(3)

@@ -131,7 +131,8 @@ static bool insist(struct sim_site *s, struct errand *e, const char *refusal)
 static void create_standby(void)
 {
     sites.promotions = 0;
-    COMMAND(standby, NULL, "CREATE STANDBY '%s' WITH (delay = '%d%s', hold = '%ds')",
+    COMMAND(standby, NULL,
+            "CREATE STANDBY '%s' WITH (delay = '%d%s', hold = '%ds', after_restart = 'proceed')",
             sites_address(primary), delay_s, delay_s != 0 ? "s" : "",
             is_hold_short ? SHORT_HOLD_S : 3600);
     standby->is_in_use = true;
