@@ -962,12 +962,7 @@ static void settings(struct explain *x, struct explain_item *query)
                                               {"sherd.column_cache", "auto"},
                                               {"seq_page_cost", "1"},
                                               {"sherd.disable", ""},
-                                              {"sherd.fast_writes", "on"},
-                                              {"sherd.inline_functions", "on"},
                                               {"sherd.outline", ""},
-                                              {"sherd.row_batches", "on"},
-                                              {"sherd.pushdown", "on"},
-                                              {"sherd.use_indexes", "on"},
                                               {"work_mem", "4MB"}};
     struct explain_item *all = explain_group(query, EXPLAIN_OBJECT, "Settings");
     for (size_t i = 0; i < sizeof(defaults) / sizeof(*defaults); i++) {

@@ -1,7 +1,7 @@
 /*
  * The sizes of tables: those of the shards by their last heartbeats, shared evenly among the tables
  * that a shard holds. They are computed for all tables at once, so a loop keeps them for 100 ms,
- * unless sherd.catalog_shortcuts is off. A table that has only such shares is asked for rows, and its
+ * unless the switch catalog_shortcuts is off. A table that has only such shares is asked for rows, and its
  * size is one page if it has none.
  */
 #ifndef ROUTER_PG_CATALOG_SYSTEM_SIZES_H

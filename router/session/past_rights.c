@@ -1,6 +1,6 @@
 /*
  * See past_rights.h. Historical reads must not depend on a call to a leader, so each router keeps the
- * history that it has fetched until its catalog changes, unless sherd.catalog_shortcuts is off.
+ * history that it has fetched until its catalog changes, unless the switch catalog_shortcuts is off.
  */
 #include "past_rights.h"
 

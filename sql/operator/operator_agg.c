@@ -276,7 +276,7 @@ static struct status *find_groups(struct op_aggregate *o, struct arena *a, const
     }
     struct batch plain = *in;
     plain.ncols = o->ngroups;
-    /* An input that begins with a single row is hashed, so sherd.row_batches turns this off. */
+    /* An input that begins with a single row is hashed, so the switch row_batches turns this off. */
     if (!has_table(o) && (in->nrows != 1 || o->count > 0)) {
         int in_order = 0;
         TRY(follow_order(o, a, &plain, out, &in_order));

@@ -395,7 +395,7 @@ static struct status *merge_matches(struct op_join *o)
     return NULL;
 }
 
-/* A single row is compared anyway, so sherd.row_batches turns that shortcut off. */
+/* A single row is compared anyway, so the switch row_batches turns that shortcut off. */
 static bool has_integer_key(const struct op_join *o)
 {
     return o->nkeys == 1 && o->batch->nrows > 1 && value_class_is_integer(o->keys.keys[0].class) &&

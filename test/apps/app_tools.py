@@ -146,12 +146,12 @@ def catalog_shortcuts(servers):
                  FROM pg_class c WHERE oid >= 16384""",
               "SELECT proname, proargdefaults FROM pg_proc WHERE oid >= 16384"]
 
-    def rows(state, before):
-        script = "".join(f"{line.rstrip(';')};\n" for line in [before, f"SET sherd.catalog_shortcuts = {state}", *lines])
+    def rows(disabled, before):
+        script = "".join(f"{line.rstrip(';')};\n" for line in [before, f"SET sherd.disable = '{disabled}'", *lines])
         return sorted(db.psql(script, "-At").splitlines())
     for before in ("RESET ALL", 'SET search_path = "Back Office", public',
                    "CREATE TABLE IF NOT EXISTS more (n serial CHECK (n > 0))", "BEGIN; ALTER TABLE more DROP n"):
-        expect_same(rows("on", before), rows("off", before))
+        expect_same(rows("", before), rows("catalog_shortcuts", before))
 
 
 def jdbc(servers):

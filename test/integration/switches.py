@@ -1,6 +1,6 @@
 """The switches: settings that force one of sherd's mechanisms on or off, and must not change any result (docs/internals/quality.md).
 
-Those whose value here is "off" are also names in sherd.disable, as every new switch is (router/session/settings/switches.h).
+Those whose value here is "off" are names in sherd.disable, as every new switch is (router/session/settings/switches.h).
 With SHERD_SWITCHES=NAME[+NAME...] in the environment, every Cluster of a test runs under these switches.
 """
 import argparse
@@ -28,14 +28,17 @@ def combinations(text, known=tuple(SWITCHES)):
 
 def statements(combination):
     """The SET statements of the switches that a combination names."""
-    return [f"SET sherd.{name} = {VALUES[name]}" for name in combination.split("+") if name in VALUES]
+    names = [name for name in combination.split("+") if name in VALUES]
+    disabled = ", ".join(name for name in names if VALUES[name] == "off")
+    settings = [f"SET sherd.{name} = {VALUES[name]}" for name in names if VALUES[name] != "off"]
+    return settings + [f"SET sherd.disable = {disabled}"] * bool(disabled)
 
 
 def missing(port):
     """The switches that this server does not have. SET would accept them, as it accepts any name with a dot."""
     with contextlib.closing(Wire(port)) as wire:
         present = {name for name, in wire.rows("SELECT name FROM pg_settings")}
-    return {name for name in VALUES if f"sherd.{name}" not in present}
+    return {name for name in VALUES if f"sherd.{'disable' if VALUES[name] == 'off' else name}" not in present}
 
 
 def apply(port, combination=None):

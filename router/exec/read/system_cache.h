@@ -6,7 +6,7 @@
  * are kept. Their rows follow from the catalog snapshot and from what the session's texts depend on: its
  * database, role, search path, formats and version of PostgreSQL. All of that is the key of an entry.
  *
- * sherd.catalog_shortcuts = off bypasses the cache.
+ * sherd.disable = catalog_shortcuts bypasses the cache.
  */
 #ifndef ROUTER_EXEC_SYSTEM_CACHE_H
 #define ROUTER_EXEC_SYSTEM_CACHE_H

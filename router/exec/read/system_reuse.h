@@ -1,7 +1,7 @@
 /*
  * A correlated sub-select or a lateral join opens its nodes once for each outer row. A part of it that
  * reads only system relations and nothing of the outer row gives the same rows each time, so the run
- * keeps them from the second time on. sherd.catalog_shortcuts = off prevents that.
+ * keeps them from the second time on. sherd.disable = catalog_shortcuts prevents that.
  */
 #ifndef ROUTER_EXEC_SYSTEM_REUSE_H
 #define ROUTER_EXEC_SYSTEM_REUSE_H

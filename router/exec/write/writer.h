@@ -13,7 +13,7 @@
 
 struct pending;
 
-/* Whether the statement may take shortcuts (sherd.fast_writes). */
+/* Whether the statement may take shortcuts (the switch fast_writes). */
 static inline bool run_is_fast(const struct run *r)
 {
     return !r->x->env.plain_writes;

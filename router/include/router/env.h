@@ -101,8 +101,8 @@ struct plan_env {
     bool is_replica;        /* session_replication_role: writes pass foreign keys over */
     bool fires_no_triggers; /* the statement is a part of the server's own work */
     bool is_in_action;      /* of a foreign key, which pg_trigger_depth() counts as a level */
-    bool plain_writes;   /* sherd.fast_writes is off. Plans are the same; execution looks at it */
-    bool avoids_batches; /* sherd.row_batches is off; likewise */
+    bool plain_writes;      /* fast_writes is disabled. Plans are the same; execution looks at it */
+    bool avoids_batches;    /* row_batches is disabled; likewise */
     enum column_cache_mode column_cache; /* likewise */
     /* Schema ids; pg_catalog is implied first. A copy, since the session's may change while the
      * statement runs. CREATE SCHEMA adds one. */
@@ -129,11 +129,11 @@ struct plan_env {
     bool is_stored_text;           /* it is a descriptor's, so its routines are named by id */
     bool is_sealed;                /* of code in an index: analyze/routine/index_code.h */
     bool is_key;                   /* the text is that of an index or a partition key */
-    bool avoids_inlining;          /* sherd.inline_functions is off */
-    bool avoids_pushdown;          /* sherd.pushdown is off */
-    bool avoids_indexes;           /* sherd.use_indexes is off */
-    bool avoids_plan_cache;        /* sherd.plan_cache is off */
-    bool avoids_catalog_shortcuts; /* sherd.catalog_shortcuts is off */
+    bool avoids_inlining;          /* inline_functions is disabled */
+    bool avoids_pushdown;          /* pushdown is disabled */
+    bool avoids_indexes;           /* use_indexes is disabled */
+    bool avoids_plan_cache;        /* plan_cache is disabled */
+    bool avoids_catalog_shortcuts; /* catalog_shortcuts is disabled */
     bool is_ctid_key;              /* ctid is never a tid: analyze/expr/row_address.h */
     int postgres_version;      /* sherd.postgres_version; 0, which means 15, without a session */
     bool is_legacy_comparison; /* of an older key: see catalog/text_rules.h */

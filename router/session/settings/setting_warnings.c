@@ -71,6 +71,10 @@ static struct status *of_unknown(const char *name)
     if (strncmp(lower, STATEMENTS_PREFIX ".", strlen(STATEMENTS_PREFIX ".")) == 0) {
         return status_hint(st, "pg_stat_statements is always enabled, and has no settings.");
     }
+    const char *shortcut = switch_of_setting(lower);
+    if (shortcut != NULL) {
+        return status_hint(st, "To turn it off, list \"%s\" in " DISABLE_SETTING ".", shortcut);
+    }
     return status_hint(st, "Perhaps you meant \"%s\".", nearest_name(lower));
 }
 

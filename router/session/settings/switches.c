@@ -73,6 +73,16 @@ struct status *switches_check_unprivileged(const char *list, const char *was)
     return NULL;
 }
 
+const char *switch_of_setting(const char *setting)
+{
+    for (int i = 0; i < SWITCH_COUNT; i++) {
+        if (strcmp(setting, rows[i].setting) == 0) {
+            return rows[i].name;
+        }
+    }
+    return NULL;
+}
+
 static const char *nearest_name(const char *name)
 {
     const char *nearest = rows[0].name;

@@ -2,9 +2,9 @@
  * The switches that turn a shortcut off for a session. The setting sherd.disable lists their names.
  *
  * A new switch is one row of SWITCH_ROWS, and settings_values() gives its state to the code that
- * needs it. The switches that are older than the list also have a setting sherd.NAME, and such a
- * shortcut is off if either says so. A name needs a superuser if setting_needs_superuser() says
- * that of sherd.NAME.
+ * needs it. The switches that operators are taught to set, or that have further values, also have a
+ * setting sherd.NAME, and such a shortcut is off if either says so. A name needs a superuser
+ * if setting_needs_superuser() says that of sherd.NAME.
  *
  * An unknown name raises only a warning, because a stored list is read by nodes of several
  * releases.
@@ -53,6 +53,8 @@ struct switches {
 struct switches switches_of(struct session *s);
 /* Fails if only one of the two lists has a name that needs a superuser. */
 struct status *switches_check_unprivileged(const char *list, const char *was) STATUS_MUST_CHECK;
+/* The switch's name in the list if the setting, in lower case, is sherd.NAME; otherwise NULL. */
+const char *switch_of_setting(const char *setting);
 /* Warns the client of each unknown name in the list. */
 void switches_warn(struct session *s, const char *list);
 

@@ -139,15 +139,15 @@ def contrast(sql, ours, name, other):
 
 def differences(servers, scene, sql):
     sherd, postgis = servers
-    ours = answer_with(sherd, "sherd.use_indexes = on", sql)
-    others = {setting: answer_with(sherd, f"sherd.{setting} = off", sql) for setting in ("use_indexes", "pushdown")}
+    ours = answer_with(sherd, "sherd.disable = ''", sql)
+    others = {setting: answer_with(sherd, f"sherd.disable = {setting}", sql) for setting in ("use_indexes", "pushdown")}
     for setting, other in others.items():
         # A row that the index passes over cannot cause an error. One that it finds can, even if a join then drops it.
         may_fail = scene.is_wild and " join b " in sql
         if not other.error and (not may_fail if ours.error else ours.rows != other.rows):
             yield contrast(sql, ours, f"without {setting}", other)
             return
-    plan = str(answer_with(sherd, "sherd.use_indexes = on", f"explain {sql}"))
+    plan = str(answer_with(sherd, "sherd.disable = ''", f"explain {sql}"))
     may_scan = "null::" in sql or "Nested Loop" in plan or " join b " in sql  # In joins of small tables, that may be cheaper.
     if not re.search("(Inverted|Spatial) Index Scan on a", plan) and not may_scan:
         yield f"{sql}\n  does not use the index: {plan}"

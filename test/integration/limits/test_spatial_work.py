@@ -44,7 +44,7 @@ def queries(conn, condition, pushdowns=("on", "off")):
     """Sets where the condition is evaluated, and yields the query."""
     sql = f"SELECT count(*) FROM t WHERE {condition}"
     for pushdown in pushdowns:
-        run(conn, f"SET sherd.pushdown = {pushdown}")
+        run(conn, "SET sherd.disable = pushdown" if pushdown == "off" else "RESET sherd.disable")
         yield sql
 
 
@@ -205,12 +205,12 @@ def batches():
                         g ### ANY ('{LINESTRING(0 0,2 0)}'::geometry[]) FROM (SELECT * FROM t ORDER BY i OFFSET 0) t"""
         rows = run(conn, sql)
         expect([r[1] for r in rows] == [i % 5 in (1, 2) if i % 7 else None for i in range(1, 201)], rows)
-        run(conn, "SET sherd.row_batches = off")
+        run(conn, "SET sherd.disable = row_batches")
         expect(run(conn, sql) == rows, "single rows give other results")
         # The server locates points itself, except on an edge. ST_Relate asks GEOS.
         star = """SELECT ST_MakePolygon(ST_MakeLine(ST_Point(round((14 + i % 3 * 3) * cosd(i * 5)), round((14 + i % 3 * 3) * sind(i * 5)))
                   ORDER BY i)) g FROM generate_series(0, 72) i"""
-        run(conn, "RESET sherd.row_batches")
+        run(conn, "RESET sherd.disable")
         places = run(conn, f"""SELECT DISTINCT left(ST_Relate(p, g), 3), ST_Contains(g, p), ST_Covers(g, p)
                                FROM ({star}) s, generate_series(-20, 20) x, generate_series(-20, 20) y, ST_Point(x, y) p""")
         expect(sorted(places) == [("0FF", True, True), ("F0F", False, True), ("FF0", False, False)], places)

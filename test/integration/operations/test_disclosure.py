@@ -149,8 +149,8 @@ def later_rights_by_detours(c, db):
     query(db, "DELETE FROM notes; CREATE ROLE unrelated")
     query(db, "VACUUM FULL")  # It ends the history of the catalog.
     query(dev, f"SET sherd.as_of = '{early}'")
-    for state in "off", "on":
-        read = f"SET sherd.catalog_shortcuts = {state}; TABLE notes"
+    for disabled in "catalog_shortcuts", "":
+        read = f"SET sherd.disable = '{disabled}'; TABLE notes"
         expect(query(late, read) == [("masked",)], "a read from before VACUUM FULL")
         fails("permission denied for table notes", query, dev, read)
 

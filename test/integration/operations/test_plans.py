@@ -154,8 +154,8 @@ def causes_and_recovery(c):
     """Each phase runs on another node, so no loop sees a change by itself."""
     apps = [c.connect(n) for n in (1, 2, 3)]
     sql = f"SELECT min(note) FROM orders WHERE {DELAY} AND shop = 1 AND customer = 5"
-    for db, setting, found in (apps[0], "on", []), (apps[1], "off", [("settings",)]), (apps[2], "on", []):
-        query(db, f"SET sherd.use_indexes = {setting}")
+    for db, disabled, found in (apps[0], "", []), (apps[1], "use_indexes", [("settings",)]), (apps[2], "", []):
+        query(db, f"SET sherd.disable = '{disabled}'")
         if found:
             slow_down(db, "min(note)")
         for _ in range(CALLS):
@@ -175,7 +175,7 @@ def interrupted_calls_count(c):
     sql = f"SELECT count(note) FROM orders WHERE {DELAY} AND shop = 1 AND customer = 5"
     for _ in range(CALLS):
         query(db, sql)
-    query(db, "SET sherd.use_indexes = off")
+    query(db, "SET sherd.disable = use_indexes")
     slow_down(db, "count(note)")
     for _ in range(CALLS):
         refused(db, sql, "53400")

@@ -141,7 +141,8 @@ def every_way_warns(server: Server) -> None:
     wire = connect(server)
     wire.rows("CREATE ROLE warned LOGIN; CREATE FUNCTION warned() RETURNS int RETURN 1")
     wire.rows("CREATE DATABASE warned")
-    for name, part in (("Sherd.auto_rtry", '"sherd.auto_retry"'), ("shred.pushdown", '"sherd.pushdown"'),
+    for name, part in (("Sherd.auto_rtry", '"sherd.auto_retry"'), ("shred.read_leases", '"sherd.read_leases"'),
+                       ("sherd.pushdown", '"pushdown" in sherd.disable'),
                        ("sherd.replica", '"sherd.replicas"'), ("hnsw.efsearch", '"hnsw.ef_search"'),
                        ("plpgsql.check_assert", '"plpgsql.check_asserts"'), ("plpgsql.variable_conflict", "use_column"),
                        ("plpgsql.extra_errors", "too_many_rows"), ("pg_stat_statements.track_utility", "has no settings"),

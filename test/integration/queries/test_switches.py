@@ -128,10 +128,11 @@ def check(port, name, setting, value):
         expect(is_in_effect(wire), "the connection's option has no effect")
 
 
-def check_both_ways(port, name):
-    check(port, name, name, switches.SWITCHES[name])
+def check_switch(port, name):
     if switches.SWITCHES[name] == "off":
         check(port, name, "disable", f"read_leases,{name}")
+    else:
+        check(port, name, name, switches.SWITCHES[name])
 
 
 def messages(wire, sql, kind):
@@ -141,12 +142,12 @@ def messages(wire, sql, kind):
 def list_and_settings(port):
     """A shortcut is off if the list or its own setting says so."""
     with session(port) as wire:
-        wire.rows("SET sherd.disable = ' PushDown ,move_session,column_cache,'; SET sherd.pushdown = on; SET sherd.column_cache = on")
+        wire.rows("SET sherd.disable = ' PushDown ,move_session,column_cache,'; SET sherd.column_cache = on")
         wire.rows("SET sherd.move_session = always; SET sherd.column_cache = always")
         expect(pushdown(wire) and not (move_session(wire) or column_cache(wire) or use_indexes(wire)), "a setting overrides the list")
         expect("sherd.disable = " in str(wire.rows("EXPLAIN (SETTINGS) SELECT")), "EXPLAIN does not show the list")
-        wire.rows("SET sherd.disable = ''; SET sherd.use_indexes = off")
-        expect(use_indexes(wire) and not pushdown(wire), "the list overrides a setting")
+        wire.rows("SET sherd.disable = ''; SET sherd.move_session = off")
+        expect(column_cache(wire) and not (move_session(wire) or pushdown(wire)), "the list overrides a setting")
 
 
 def list_in_transactions(port):
@@ -231,7 +232,7 @@ def beside_schema_change(port):
 
 def same_outcomes(port):
     """A replay would put rows with hidden keys into other buckets, and a filter is never tested on an empty table."""
-    with session(port, options="-c sherd.force_replay=on -c sherd.use_indexes=off") as wire:
+    with session(port, options="-c sherd.force_replay=on -c sherd.disable=use_indexes") as wire:
         wire.rows("CREATE TABLE unkeyed (n int) WITH (sharding = 'hash', shards = 2); CREATE TABLE empty (id int PRIMARY KEY)")
         wire.rows("BEGIN; INSERT INTO unkeyed SELECT generate_series(1, 40); SELECT * FROM unkeyed; SELECT 1; COMMIT")
         answer = dict(wire.query("BEGIN; DECLARE c CURSOR FOR SELECT * FROM empty; DELETE FROM empty WHERE CURRENT OF c"))
@@ -240,7 +241,7 @@ def same_outcomes(port):
 
 def smallest_integer(port):
     """With its sign it is an int4, so the subtraction overflows. Its digits alone, as a parameter of a shape, would be an int8."""
-    for options in "", "-c sherd.plan_cache=off":
+    for options in "", "-c sherd.disable=plan_cache":
         with session(port, options=options) as wire:
             answer = dict(wire.query("SELECT id FROM t WHERE k > -2147483648 - 1"))
             expect(b"C22003" in answer.get(b"E", b""), f"{options}: {answer}")
@@ -263,5 +264,5 @@ if __name__ == "__main__":
             first.rows("ANALYZE t")
         cases = (list_and_settings, list_in_transactions, prepared_literals, keys_of_a_join, misspelt_names, list_needs_the_same_rights,
                  beside_schema_change, same_outcomes, smallest_integer, whole_cluster)
-        sys.exit(run_cases([*((name, lambda name=name: check_both_ways(c.port, name)) for name in switches.SWITCHES),
+        sys.exit(run_cases([*((name, lambda name=name: check_switch(c.port, name)) for name in switches.SWITCHES),
                             *((case.__name__, lambda case=case: case(c.port)) for case in cases)]))

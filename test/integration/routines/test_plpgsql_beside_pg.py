@@ -37,10 +37,10 @@ def report(body, wanted):
 def answer(wire, statement, is_sherd):
     sql, wish = re.fullmatch(r"(.*?)(?: -- (message|inlined|with [^\n]*))?", statement, flags=re.S).groups("")
     if is_sherd and wish == "inlined":
-        wire.rows("SET sherd.inline_functions = on")
+        wire.rows("RESET sherd.disable")
     messages = wire.extended((sql, *ast.literal_eval(f"[{wish[4:]}]"))) if wish.startswith("with") else wire.query(sql)
     if is_sherd and wish == "inlined":
-        wire.rows("SET sherd.inline_functions = off")
+        wire.rows("SET sherd.disable = inline_functions")
     head, rows, notices = [], [], []
     for kind, body in messages:
         if kind == b"T":
@@ -63,7 +63,7 @@ def run(port, lines, is_sherd):
     admin.close()
     wire = Wire(port, database="plpgsql", timeout=120)
     if is_sherd:
-        wire.rows("SET sherd.inline_functions = off")
+        wire.rows("SET sherd.disable = inline_functions")
     answers = [answer(wire, line, is_sherd) for line in lines]
     wire.close()
     return answers

@@ -219,7 +219,7 @@ def plans(c):
           plan(conn, "SELECT v FROM t WHERE id = 3").split("\n")[0].split(" on ")[0], "a STABLE call gives a key")
     query(conn, function("fails_late(x int) RETURNS int", "SELECT 0; SELECT 1 / (8 - x)", "STABLE"))
     check(query(conn, "SELECT fails_late(v) FROM t ORDER BY v + 0 LIMIT 2"), [(0,), (0,)], "no calls for rows behind LIMIT")
-    query(conn, "SET sherd.inline_functions = off")
+    query(conn, "SET sherd.disable = inline_functions")
     check("twice" in plan(conn, "SELECT sum(twice(v)) FROM t WHERE twice(v) > 4"), True, "inlining is off")
     query(conn, "DROP FUNCTION row_of")
 

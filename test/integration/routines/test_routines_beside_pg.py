@@ -74,7 +74,7 @@ def compare(sherd, postgres, only):
         count += len(lines)
         expected = run(postgres, lines)
         inlined = run(sherd, lines)
-        called = run(sherd, lines, "SET sherd.inline_functions = off")
+        called = run(sherd, lines, "SET sherd.disable = inline_functions")
         for line, theirs, first, second in zip(lines, expected, inlined, called):
             ours, how = (first, "") if first != theirs else (second, " (without inlining)")
             if ours != theirs:

@@ -63,7 +63,7 @@ def answer(messages, is_ordered, is_code_only):
 class Sessions(Trio):
     def __init__(self, sherd_port, postgres_port):
         super().__init__(sherd_port, postgres_port)
-        self.plain.rows("SET sherd.inline_functions = off")
+        self.plain.rows("SET sherd.disable = inline_functions")
         self.postgres.rows("SET enable_seqscan = off; SET enable_bitmapscan = off")
 
     def clear(self):

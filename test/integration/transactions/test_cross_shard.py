@@ -12,7 +12,6 @@ from server import await_that, expect, metric, run_cases
 
 CLIENTS, ROUNDS = 4, 60
 TABLES = ("account", "teller", "branch")
-SWITCHES = ("sherd.partial_refresh = off", "sherd.lazy_finalize = off")
 
 
 def make_tables(conn):
@@ -35,16 +34,15 @@ def transfer(conn, client, amount):
             query(conn, "ROLLBACK")
 
 
-def session(cluster, switched_off=()):
+def session(cluster, switched_off):
     conn = cluster.connect()
-    for setting in switched_off:
-        query(conn, f"SET {setting}")
+    query(conn, f"SET sherd.disable = '{switched_off}'")
     return conn
 
 
 def same_results(cluster):
     admin = cluster.connect()
-    for switched_off in ((), SWITCHES[:1], SWITCHES[1:], SWITCHES):
+    for switched_off in "", "partial_refresh", "lazy_finalize", "partial_refresh, lazy_finalize":
         query(admin, "; ".join(f"UPDATE {table} SET n = 0" for table in TABLES))
 
         def work(client, switched_off=switched_off):
@@ -62,7 +60,7 @@ def same_results(cluster):
 def refresh_is_partial(cluster):
     """With the switch on, the branch's shard refreshes by itself, and the statement does not run again."""
     other, retries = cluster.connect(), {}
-    for switched_off in (), SWITCHES[:1], ("sherd.disable = partial_refresh",):
+    for switched_off in "", "partial_refresh":
         conn = session(cluster, switched_off)
         query(conn, "SET sherd.reserve_reads = off; BEGIN; UPDATE account SET n = n + 1 WHERE id = 1")
         (before,), = query(other, "UPDATE branch SET n = n + 1 WHERE id = 0 RETURNING n")
@@ -70,7 +68,7 @@ def refresh_is_partial(cluster):
         expect(query(conn, "UPDATE branch SET n = n + 1 WHERE id = 0 RETURNING n") == [(before + 1,)], "an update is lost")
         query(conn, "COMMIT")
         retries[switched_off] = metric(cluster.port + 3, "sherd_txn_retries_total") - count
-    expect(list(retries.values()) == [0, 1, 1], retries)
+    expect(list(retries.values()) == [0, 1], retries)
 
 
 def finalize_rides(cluster):
@@ -85,8 +83,8 @@ def finalize_rides(cluster):
         query(conn, "DELETE FROM account WHERE id > 100; DELETE FROM teller WHERE id > 100")
         return count
 
-    counts, listed = [], ["sherd.disable = lazy_finalize"]
-    await_that(lambda: counts.append((syncs(()), syncs(listed))) or counts[-1][0] < counts[-1][1], "fewer syncs", 120)
+    counts = []
+    await_that(lambda: counts.append((syncs(""), syncs("lazy_finalize"))) or counts[-1][0] < counts[-1][1], "fewer syncs", 120)
     return f"{counts[-1][0]:.0f} syncs instead of {counts[-1][1]:.0f}"
 
 

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""The row pipeline. Each statement runs with sherd.fast_writes on, with it off, and in PostgreSQL 15.
+"""The row pipeline. Each statement runs with the shortcut fast_writes, without it, and in PostgreSQL 15.
 
 The statements are those of writes/*.sql, a line at a time, and random ones over tables that combine cascades, generated columns,
 partitions and several kinds of indexes. Automatic retry is off and no session has a rival, so a 40001 is always a defect.
@@ -32,7 +32,7 @@ class Trio:
     def __init__(self, sherd_port, postgres_port):
         self.fast, self.plain = self.connect(sherd_port, "fast"), self.connect(sherd_port, "plain")
         self.postgres = self.connect(postgres_port, "plain")
-        self.plain.rows("SET sherd.fast_writes = off")
+        self.plain.rows("SET sherd.disable = fast_writes")
         if "force_" not in os.environ.get("SHERD_SWITCHES", ""):  # These switches need retries.
             self.fast.rows("SET sherd.auto_retry = off")
             self.plain.rows("SET sherd.auto_retry = off")

@@ -22,9 +22,9 @@ do $$ declare c cursor for select id from t where id < 4 order by id for update;
 update t set id = abs(id), v = 'old'
 -- The statement does not follow its own change to the row that has the new key.
 create table far(id int primary key); insert into far select generate_series(1, 2500); create table near(id int primary key); create table nearer(primary key (id)) inherits (near); insert into near table far; insert into nearer table far
-begin; set local sherd.row_batches = off; set local sherd.pushdown = off; set local sherd.use_indexes = off; declare c cursor for select id from far order by id for update; fetch c; update far set id = 2501 - id where current of c
+begin; set local sherd.disable = 'row_batches, pushdown, use_indexes'; declare c cursor for select id from far order by id for update; fetch c; update far set id = 2501 - id where current of c
 rollback
-begin; set local sherd.row_batches = off; set local sherd.pushdown = off; set local sherd.use_indexes = off; declare c cursor for select id from near where id < 3 for update; fetch c; update near set id = 2501 - id where current of c
+begin; set local sherd.disable = 'row_batches, pushdown, use_indexes'; declare c cursor for select id from near where id < 3 for update; fetch c; update near set id = 2501 - id where current of c
 rollback
 begin; declare c cursor for select id from far order by id for update; fetch c; update far set id = 2501 - far.id from generate_series(1, 2500) g where current of c
 rollback
