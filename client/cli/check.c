@@ -1,8 +1,10 @@
-/* sherd check: runs sherd_check() on a node, and prints its findings for an operator. */
+/* sherd check: runs sherd_check() on a node, and prints its findings for an operator. It also lists the refused
+ * definitions for sherd upgrade status. */
 #include "sql.h"
 
 #include "base/mem.h"
 #include "base/scoped.h"
+#include "check_definitions.h"
 #include "check_replicas.h"
 
 #include <getopt.h>
@@ -21,6 +23,7 @@ struct check_command {
     long shard_id; /* of --replicas; 0 means all */
     const char *const *tables;
     int ntables;
+    sherd_error *(*run)(struct check_command *c); /* in each database */
     long damage_count;
     bool is_incomplete;
 };
@@ -142,7 +145,7 @@ static void check_database(struct check_command *c, const char *database)
         return;
     }
     sherd_error *e = prepare_session(c);
-    note_error(c, e != NULL ? e : run_check(c));
+    note_error(c, e != NULL ? e : c->run(c));
 }
 
 static void check_all_databases(struct check_command *c)
@@ -165,6 +168,101 @@ static void check_all_databases(struct check_command *c)
     for (size_t at = 0; at < names.len; at += strlen((const char *)names.data + at) + 1) {
         check_database(c, (const char *)names.data + at);
     }
+}
+
+static struct check_command command_at(const char *host, uint16_t port,
+                                       sherd_error *(*run)(struct check_command *c))
+{
+    const char *user = getenv("SHERD_USER");
+    return (struct check_command){.shell = {.host = host,
+                                            .port = port,
+                                            .user = user != NULL ? user : SHERD_DEFAULT_USER,
+                                            .password = getenv("SHERD_PASSWORD")},
+                                  .database = SHERD_DEFAULT_DATABASE,
+                                  .run = run};
+}
+
+/* ---- refused definitions ---- */
+
+#define IS_UNKNOWN_SETTING "n ~ '^sherd[.][a-z0-9_]+$' AND n NOT IN (SELECT lower(name) FROM pg_settings)"
+#define UNKNOWN_SETTING "'setting ' || n, 'this release has no such setting, so it has no effect'"
+
+/* Each of these returns an object, its error and its remedy. */
+static const char definitions_sql[] =
+    "SELECT * FROM sherd_refused_definitions() UNION ALL SELECT " UNKNOWN_SETTING
+    ", format('ALTER ROUTINE %s RESET %s;', p.oid::regprocedure, n)"
+    " FROM pg_proc p, unnest(proconfig) s, lower(split_part(s, '=', 1)) n"
+    " WHERE pg_has_role(proowner, 'USAGE') AND " IS_UNKNOWN_SETTING " ORDER BY 1, 3";
+static const char settings_sql[] =
+    "SELECT " UNKNOWN_SETTING ", format('ALTER %s RESET %s;', CASE"
+    " WHEN setrole <> 0 THEN 'ROLE ' || setrole::regrole::text ||"
+    " coalesce(' IN DATABASE ' || quote_ident(datname), '')"
+    " ELSE coalesce('DATABASE ' || quote_ident(datname), 'SYSTEM') END, n)"
+    " FROM pg_db_role_setting LEFT JOIN pg_database d ON d.oid = setdatabase,"
+    " unnest(setconfig) s, lower(split_part(s, '=', 1)) n"
+    " WHERE " IS_UNKNOWN_SETTING " ORDER BY 1, 3";
+
+/* `database` is NULL for what belongs to the whole cluster. */
+static sherd_error *print_refused(struct check_command *c, const char *database, const char *sql)
+{
+    sherd_result *r = NULL;
+    sherd_error *e = set(c, "search_path", "pg_catalog, pg_temp");
+    e = e != NULL ? e : sherd_execute(c->shell.connection, sql, 0, NULL, &r);
+    int has_row = 0;
+    while (e == NULL && (e = sherd_next_row(r, &has_row)) == NULL && has_row) {
+        if (c->damage_count++ == 0) {
+            puts("\nThis release refuses these stored definitions and settings. Create again what "
+                 "you drop.");
+        }
+        if (database != NULL) {
+            printf("database ");
+            print_escaped(database);
+            printf(", ");
+        }
+        print_escaped(column(r, 0));
+        print_line(": ", column(r, 1));
+        print_line("  remedy: ", column(r, 2));
+    }
+    sherd_result_free(r);
+    return e;
+}
+
+static sherd_error *run_definitions(struct check_command *c)
+{
+    return print_refused(c, c->shell.database, definitions_sql);
+}
+
+/* Returns false if the node is of a release that cannot list them. */
+static bool list_refused(struct check_command *c)
+{
+    sherd_error *e =
+        sherd_execute(c->shell.connection,
+                      "SELECT FROM pg_catalog.sherd_refused_definitions() LIMIT 0", 0, NULL, NULL);
+    if (e != NULL && (strcmp(sherd_error_sqlstate(e), "42883") == 0 ||
+                      strcmp(sherd_error_sqlstate(e), "0A000") == 0)) {
+        sherd_error_free(e);
+        return false;
+    }
+    note_error(c, e != NULL ? e : print_refused(c, NULL, settings_sql));
+    check_all_databases(c);
+    return true;
+}
+
+int check_definitions(const char *host, uint16_t port)
+{
+    struct check_command c = command_at(host, port, run_definitions);
+    c.is_incomplete = !shell_connect(&c.shell, c.database);
+    if (!c.is_incomplete && !list_refused(&c)) {
+        puts("\nOnly an upgraded node can list the stored definitions that the new release "
+             "refuses.");
+    } else if (c.is_incomplete) {
+        puts("\nThe search for refused definitions is incomplete.");
+    } else if (c.damage_count == 0) {
+        puts("\nNo setting is refused, and no definition that this role can alter.");
+    }
+    sherd_disconnect(c.shell.connection);
+    mem_free(c.shell.database);
+    return c.is_incomplete ? EXIT_USAGE : EXIT_OK;
 }
 
 /* ---- the command ---- */
@@ -237,12 +335,7 @@ static int read_options(struct check_command *c, int argc, char **argv)
 
 int command_check(int argc, char **argv)
 {
-    const char *user = getenv("SHERD_USER");
-    struct check_command c = {.shell = {.host = HOST_DEFAULT,
-                                        .port = SHERD_DEFAULT_PORT,
-                                        .user = user != NULL ? user : SHERD_DEFAULT_USER,
-                                        .password = getenv("SHERD_PASSWORD")},
-                              .database = SHERD_DEFAULT_DATABASE};
+    struct check_command c = command_at(HOST_DEFAULT, SHERD_DEFAULT_PORT, run_check);
     int code = read_options(&c, argc, argv);
     if (code != EXIT_OK) {
         return code;

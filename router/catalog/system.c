@@ -252,6 +252,9 @@ static const struct system_column check_columns[] = {
     {"table_name", TYPE_TEXT}, {"object_name", TYPE_TEXT}, {"problem", TYPE_TEXT},
     {"row_key", TYPE_TEXT},    {"detail", TYPE_TEXT},      {"remedy", TYPE_TEXT}};
 
+static const struct system_column refused_columns[] = {
+    {"object", TYPE_TEXT}, {"error", TYPE_TEXT}, {"remedy", TYPE_TEXT}};
+
 static const struct system_column command_columns[] = {
     {"classid", TYPE_OID},          {"objid", TYPE_OID},         {"objsubid", TYPE_INT4},
     {"command_tag", TYPE_TEXT},     {"object_type", TYPE_TEXT},  {"schema_name", TYPE_TEXT},
@@ -336,6 +339,11 @@ const struct system_table *system_set_function(struct slice name)
                                               .cols = check_columns,
                                               .source = SYSTEM_SOURCE_CHECK,
                                               .argument_type = TYPE_REGCLASS};
+    static const struct system_table refused = {.schema = "pg_catalog",
+                                                .name = "sherd_refused_definitions",
+                                                .ncols = 3,
+                                                .cols = refused_columns,
+                                                .source = SYSTEM_SOURCE_CHECK};
     static const struct system_table keywords = {.schema = "pg_catalog",
                                                  .name = "pg_get_keywords",
                                                  .ncols = 5,
@@ -358,6 +366,9 @@ const struct system_table *system_set_function(struct slice name)
     }
     if (slice_eq(name, slice_str(check.name))) {
         return &check;
+    }
+    if (slice_eq(name, slice_str(refused.name))) {
+        return &refused;
     }
     if (slice_eq(name, slice_str("pg_show_all_settings"))) {
         return system_table_find(slice_str("pg_catalog"), slice_str("pg_settings"));

@@ -1,4 +1,4 @@
-/* The interface of check/: the table function sherd_check(). README.md has the design. */
+/* The interface of check/: its table functions. README.md has the design. */
 #ifndef ROUTER_CHECK_CHECK_H
 #define ROUTER_CHECK_CHECK_H
 
@@ -8,5 +8,8 @@
  * produces one row for each finding. */
 struct status *system_fill_check(struct fiber *f, struct exec *x,
                                  struct system_rows *rows) STATUS_MUST_CHECK;
+/* Produces one row for each stored definition that is refused. */
+struct status *system_fill_refused_definitions(struct fiber *f, struct exec *x,
+                                               struct system_rows *rows) STATUS_MUST_CHECK;
 
 #endif

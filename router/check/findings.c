@@ -150,7 +150,7 @@ static const char *remedy(struct checker *c, const struct finding *found)
     case PROBLEM_MUTABLE_INDEX:
         return "Drop the index, and create one whose result does not depend on the session.";
     case PROBLEM_INDEX_ERROR:
-        return "Drop the index, correct or delete the row, and create the index again.";
+        return "Drop the index, correct its expression or the row, and create the index again.";
     case PROBLEM_DUPLICATE:
     case PROBLEM_EXCLUSION:
         return arena_printf(a, "Change or delete one of the two rows, then run REINDEX INDEX %s;",

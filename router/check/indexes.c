@@ -21,6 +21,7 @@ struct index_check {
     const struct expr *where;         /* of a partial index; or NULL */
     const struct expr **expressions;  /* by column of the index; NULL for a plain column */
     struct conflict_check *conflicts; /* or NULL */
+    bool has_failed; /* for some row, so the index cannot be rebuilt and is not compared */
 };
 
 struct index_checks {
@@ -168,9 +169,10 @@ struct status *index_checks_add_row(struct index_checks *all, struct datum *row,
                                     struct slice row_key)
 {
     for (uint32_t i = 0; i < all->n; i++) {
-        TRY(check_report_error(all->c,
-                               about_index(all, &all->v[i], PROBLEM_INDEX_ERROR, row_key, NULL),
-                               add_entries(all, i, row, row_key)));
+        struct status *st = add_entries(all, i, row, row_key);
+        all->v[i].has_failed |= st != NULL;
+        TRY(check_report_error(
+            all->c, about_index(all, &all->v[i], PROBLEM_INDEX_ERROR, row_key, NULL), st));
     }
     return NULL;
 }
@@ -258,7 +260,12 @@ struct status *index_checks_finish(struct index_checks *all)
     const struct sorted *entry;
     TRY(check_sorted_next(all->c, all->expected, &entry));
     for (uint32_t group = 0; group < all->n; group++) {
-        TRY(merge_index(all, group, &entry));
+        if (!all->v[group].has_failed) {
+            TRY(merge_index(all, group, &entry));
+        }
+        while (entry != NULL && entry->group == group) {
+            TRY(check_sorted_next(all->c, all->expected, &entry));
+        }
     }
     ASSERT(entry == NULL);
     return NULL;

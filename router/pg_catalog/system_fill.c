@@ -46,7 +46,8 @@ struct status *system_fill(struct fiber *f, struct exec *x, struct system_rows *
     case SYSTEM_SOURCE_FACTS:
         return system_fill_statement_facts(f, x, rows);
     case SYSTEM_SOURCE_CHECK:
-        return system_fill_check(f, x, rows);
+        return strcmp(t->name, "sherd_check") == 0 ? system_fill_check(f, x, rows)
+                                                   : system_fill_refused_definitions(f, x, rows);
     case SYSTEM_SOURCE_CHANGES:
         return system_fill_changes(f, x, rows);
     case SYSTEM_SOURCE_OBJECTS:

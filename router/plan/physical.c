@@ -607,23 +607,6 @@ static struct status *build_agg(struct planner *p, struct rel *r, struct order_w
     return p->st;
 }
 
-/* Of what the node sorts by or tells apart. */
-static struct status *check_comparable(const struct planner *p, const struct rel *r)
-{
-    bool is_set = r->kind == REL_SETOP && r->setop != SETOP_UNION_ALL;
-    int n = r->kind == REL_SORT       ? r->nsorts
-            : r->kind == REL_DISTINCT ? r->nkeys
-            : is_set                  ? r->nvars
-                                      : 0;
-    for (int i = 0; i < n; i++) {
-        int var = r->kind == REL_SORT       ? r->sorts[i].var
-                  : r->kind == REL_DISTINCT ? r->keys[i]
-                                            : r->vars[i];
-        TRY(comparable_check(p->env, p->a, p->q->vars[var].type, r->kind == REL_SORT));
-    }
-    return NULL;
-}
-
 static struct status *sort_keys(struct planner *p, const struct rel *r, const struct pnode *in,
                                 struct sort_key **out)
 {
@@ -725,7 +708,7 @@ static struct status *build_sort(struct planner *p, struct rel *r, struct expr *
 struct status *physical_sort(struct planner *p, struct rel *r, struct expr *limit,
                              struct expr *offset, struct pnode **out)
 {
-    TRY(check_comparable(p, r));
+    TRY(comparable_check_rel(p->env, p->a, p->q, r));
     return build_sort(p, r, limit, offset, NULL, out);
 }
 
@@ -761,7 +744,7 @@ static struct status *build_limit(struct planner *p, struct rel *r, struct order
         first = wish_below_limit(p, NULL, r);
     }
     if (r->left->kind == REL_SORT) {
-        TRY(check_comparable(p, r->left));
+        TRY(comparable_check_rel(p->env, p->a, p->q, r->left));
         TRY(build_sort(p, r->left, limit, offset, &first, &in));
         wish_answer(wish, r->limit == NULL ? wish_met_by_sort(p, wish, r->left) : 0);
     } else if (r->left->kind == REL_LOCK) {
@@ -1087,7 +1070,7 @@ static struct status *build_filtered(struct planner *p, struct rel *r, struct or
 static struct status *build_node(struct planner *p, struct rel *r, struct order_wish *wish,
                                  struct pnode **out)
 {
-    TRY(check_comparable(p, r));
+    TRY(comparable_check_rel(p->env, p->a, p->q, r));
     struct pnode *in;
     switch (r->kind) {
     case REL_ONE:

@@ -14,6 +14,7 @@
 #include "analyze/expr/row_collation.h"
 #include "analyze/index_value.h"
 #include "analyze/partition_tree.h"
+#include "analyze/refused.h"
 #include "analyze/rel_facts.h"
 #include "analyze/rights.h"
 #include "analyze/routine/index_code.h"
@@ -325,7 +326,8 @@ struct status *table_write_make(struct fiber *f, const struct plan_env *env, str
         }
         if (!c->dropped && c->generated_sql != NULL && c->generated_sql[0] != '\0') {
             struct expr *e;
-            TRY(derived_expr(f, env, a, t, d, c->generated_sql, 0, &e));
+            TRY(blame_column(derived_expr(f, env, a, t, d, c->generated_sql, 0, &e), t,
+                             c->ordinal));
             struct type_io io = catalog_io(env);
             const struct type_io *stored = stored_literal_io(env, a, &io, c->type);
             TRY(keeps_inputs(d, t, e) ? expr_cast(a, stored, e, c->type, c->typmod, CAST_ASSIGNMENT, &e)
@@ -336,7 +338,7 @@ struct status *table_write_make(struct fiber *f, const struct plan_env *env, str
     for (size_t i = 0; i < t->n_columns; i++) { /* of the indexes; they may read the others */
         struct expr *e;
         if (index_has_expr(t, (uint32_t)i)) {
-            TRY(derived_expr(f, env, a, t, d, NULL, (uint32_t)i, &e));
+            TRY(blame_column(derived_expr(f, env, a, t, d, NULL, (uint32_t)i, &e), t, (uint32_t)i));
             w->generated[w->ngenerated++] = (struct set_item){.ordinal = (int)i, .value = e};
             w->nvirtual++;
         }
@@ -360,7 +362,8 @@ struct status *table_write_make(struct fiber *f, const struct plan_env *env, str
         const Sherd__V1__ConstraintDesc *c = t->constraints[i];
         if (c->kind == SHERD__V1__CONSTRAINT_KIND__CONSTRAINT_CHECK && !c->not_enforced) {
             struct expr *cond;
-            TRY(inspect_in_session_formats(f, env, t, c->check_sql, a, &cond));
+            TRY(blame_definition(inspect_in_session_formats(f, env, t, c->check_sql, a, &cond), t,
+                                 "constraint", c->name));
             TRY(expr_permit_analyzed(env, cond, NULL));
             add_check(w, c, cond);
         }
@@ -371,7 +374,8 @@ struct status *table_write_make(struct fiber *f, const struct plan_env *env, str
         iw->desc = t->indexes[i];
         iw->is_key_changed = key_changes(d, t, t->indexes[i]);
         if (iw->desc->where_sql != NULL && iw->desc->where_sql[0] != '\0') {
-            TRY(derived_expr(f, env, a, t, d, iw->desc->where_sql, 0, &iw->where));
+            TRY(blame_definition(derived_expr(f, env, a, t, d, iw->desc->where_sql, 0, &iw->where),
+                                 t, "index", iw->desc->name));
         }
     }
     bool has_keys = !env->is_replica && !t->triggers_disabled;
@@ -483,6 +487,17 @@ static bool may_read_tables(const struct expr *e)
     return may;
 }
 
+/* Only the router can name the definition that has an invalid pattern. */
+static bool has_valid_patterns(struct arena *a, const struct table_write *t)
+{
+    bool has = true;
+    for (int i = 0; has && i < t->nchecks + t->ngenerated; i++) {
+        has = !status_consume(expr_verify_patterns(
+            a, i < t->nchecks ? t->check_exprs[i] : t->generated[i - t->nchecks].value));
+    }
+    return has;
+}
+
 static struct change_plan *change_in_shards(struct planner *p, const struct plan_write *w,
                                             const struct pnode *input)
 {
@@ -508,7 +523,8 @@ static struct change_plan *change_in_shards(struct planner *p, const struct plan
     }
     ch->nsets = w->nsets;
     ch->ngenerated = t->ngenerated;
-    if (!sets_fit(p, w->nsets, w->sets, &ch->sets, &cp->needs_bind) ||
+    if (!has_valid_patterns(p->a, t) ||
+        !sets_fit(p, w->nsets, w->sets, &ch->sets, &cp->needs_bind) ||
         !sets_fit(p, t->ngenerated, t->generated, &ch->generated, &cp->needs_bind)) {
         return NULL;
     }

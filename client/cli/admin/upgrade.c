@@ -5,6 +5,7 @@
 #include "base/arena.h"
 #include "base/mem.h"
 #include "cert.h"
+#include "check_definitions.h"
 #include "cli.h"
 #include "cluster.h"
 
@@ -128,7 +129,7 @@ static int show(const struct options *o)
                : o->is_json ? print_json(r)
                             : print_text(r);
     arena_destroy(a);
-    return code;
+    return code == EXIT_OK && !o->is_json ? check_definitions(o->host, o->port) : code;
 }
 
 static int finish(struct options *o)

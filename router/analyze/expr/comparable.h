@@ -2,11 +2,15 @@
 #ifndef ROUTER_ANALYZE_COMPARABLE_H
 #define ROUTER_ANALYZE_COMPARABLE_H
 
+#include "analyze/query.h"
 #include "router/env.h"
 #include "sql/types.h"
 
 /* 42883 for other types. */
 struct status *comparable_check(const struct plan_env *env, struct arena *a, type_oid type,
                                 bool is_sorted) STATUS_MUST_CHECK;
+/* The same for what the node sorts by or tells apart. */
+struct status *comparable_check_rel(const struct plan_env *env, struct arena *a,
+                                    const struct query *q, const struct rel *r) STATUS_MUST_CHECK;
 
 #endif

@@ -3,6 +3,7 @@
 
 #include "altered_table.h"
 #include "analyze/analyze.h"
+#include "analyze/refused.h"
 #include "analyze/rel_facts.h"
 #include "analyze/view.h"
 #include "backlog.h"
@@ -198,7 +199,8 @@ static struct status *check_conditions(struct run *r, const struct table_write *
     for (int c = 0; c < t->nchecks; c++) {
         int i = -1;
         if ((t->checks[c] == NULL) == of_domains) {
-            TRY(first_failing(r, t->check_exprs[c], rows, false, &i));
+            struct status *st = first_failing(r, t->check_exprs[c], rows, false, &i);
+            TRY(of_domains ? st : blame_definition(st, t->table, "constraint", t->checks[c]->name));
         }
         if (i >= 0) {
             ASSERT(t->checks[c] != NULL); /* A domain's condition ends in OR true. */
@@ -302,7 +304,7 @@ static struct status *compute_generated(const struct pipeline *p, const struct r
             st = status_detail(st, "Generated column \"%s\" could not be computed.",
                                t->table->columns[column->ordinal]->name);
         }
-        TRY(st);
+        TRY(blame_column(st, t->table, (uint32_t)column->ordinal));
     }
     return NULL;
 }

@@ -7,6 +7,7 @@
 
 #include "analyze/analyze.h"
 #include "analyze/analyze_limits.h"
+#include "analyze/refused.h"
 #include "backlog.h"
 #include "base/check.h"
 #include "base/long_bytes.h"
@@ -140,7 +141,8 @@ struct status *rows_virtual(struct run *r, const struct table_write *t, struct a
     ev.io = NULL; /* what is stored is the same whoever writes it: in UTC */
     for (int g = t->ngenerated - t->nvirtual; g < t->ngenerated; g++) {
         struct datum *col = ARENA_ARRAY(a, struct datum, rows->nrows + 1);
-        TRY(expr_eval(&ev, t->generated[g].value, rows, NULL, rows->nrows, col));
+        TRY(blame_column(expr_eval(&ev, t->generated[g].value, rows, NULL, rows->nrows, col),
+                         t->table, (uint32_t)t->generated[g].ordinal));
         rows->cols[t->generated[g].ordinal] = col;
     }
     return NULL;
@@ -308,7 +310,9 @@ struct status *row_is_indexed(struct writer *w, const struct index_write *ix, st
     ev.arena = w->a;
     ev.io = NULL; /* as in rows_virtual() */
     struct datum d;
-    TRY(expr_eval(&ev, ix->where, batch_of_row(w->a, w->t->table, row), NULL, 1, &d));
+    TRY(blame_definition(
+        expr_eval(&ev, ix->where, batch_of_row(w->a, w->t->table, row), NULL, 1, &d), w->t->table,
+        "index", ix->desc->name));
     *out = !d.is_null && d.i != 0;
     return NULL;
 }

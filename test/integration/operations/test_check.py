@@ -34,7 +34,6 @@ DAMAGE = {
     ("stay", "stay_apart", MISSING): ["id = 1"],
     ("stay", "stay_apart", STALE): ["id = 1"],
     ("failing", "failing_ratio", "index expression fails"): ["id = 1"],
-    ("failing", "failing_ratio", STALE): ["id = 1"],
     ("many", "many_short", "check violation"): [f"id = {i}" for i in range(1, 1001)] + [None],
     ("hashed", "hashed_v_key", STALE): ["id = 1"],
     ("near", "near_v", STALE): ["id = 1 AND n = 1"],

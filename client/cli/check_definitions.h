@@ -1,0 +1,11 @@
+/* The part of sherd upgrade status that check.c implements. */
+#ifndef CLIENT_CHECK_DEFINITIONS_H
+#define CLIENT_CHECK_DEFINITIONS_H
+
+#include <stdint.h>
+
+/* Prints the stored definitions and settings that the node refuses, in all databases. Returns the exit
+ * code, which is 2 if the list is incomplete. */
+int check_definitions(const char *host, uint16_t port);
+
+#endif

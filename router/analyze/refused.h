@@ -1,0 +1,21 @@
+/* Finds out, without a row, whether a stored definition is refused, and names it in the error of a write. */
+#ifndef ROUTER_ANALYZE_REFUSED_H
+#define ROUTER_ANALYZE_REFUSED_H
+
+#include "catalog/definition.h"
+
+/* Returns the error that a use of the definition gets. It calls no function of a user. */
+struct status *definition_verify(struct fiber *f, const struct plan_env *env, struct arena *a,
+                                 const struct definition *def) STATUS_MUST_CHECK;
+/* 2201B if e has a constant regular expression that is invalid. Analysis does not compile those. */
+struct status *expr_verify_patterns(struct arena *a, const struct expr *e) STATUS_MUST_CHECK;
+
+/* These take the error of analyzing or computing an expression of t, or NULL. If the definition is at
+ * fault and not the row, they add its name to the context. `kind` is a word such as "index". */
+struct status *blame_definition(struct status *st, const Sherd__V1__TableDesc *t, const char *kind,
+                                const char *name) STATUS_MUST_CHECK;
+/* For a generated column, or the virtual column of some indexes. */
+struct status *blame_column(struct status *st, const Sherd__V1__TableDesc *t,
+                            uint32_t ordinal) STATUS_MUST_CHECK;
+
+#endif

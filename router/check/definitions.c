@@ -1,0 +1,164 @@
+/* sherd_refused_definitions(): the stored definitions of the user's tables, views and domains that this
+ * release refuses. It reads only the catalog. */
+#include "check.h"
+
+#include "analyze/refused.h"
+#include "archive/omitted.h"
+#include "base/scoped.h"
+#include "base/turn.h"
+#include "catalog/acl.h"
+#include "catalog/dependency.h"
+#include "catalog/inherit.h"
+#include "catalog/names.h"
+#include "exec/exec.h"
+#include "exec/write/exclusion.h"
+#include "metadata/key_kinds.h"
+
+struct survey {
+    struct fiber *f;
+    struct exec *x;
+    struct system_rows *out;
+    struct object_ref last; /* An index has several texts, but gets one row. */
+    struct status *st;
+};
+
+static const char *full_name(const struct exec *x, uint32_t schema_id, const char *name)
+{
+    return arena_printf(x->arena, "%s.%s",
+                        quote_name(x->arena, schema_name(x->env.catalog, schema_id)),
+                        quote_name(x->arena, name));
+}
+
+static const char *policy_remedy(struct arena *a, const struct definition *def, const char *table)
+{
+    Sherd__V1__PolicyDesc *const *p = def->table->policies;
+    while ((*p)->oid != def->owner.part) {
+        p++;
+    }
+    /* To drop a restrictive policy would show more rows. */
+    return arena_printf(a, "ALTER POLICY %s ON %s %s (...);", quote_name(a, (*p)->name), table,
+                        def->sql == &(*p)->using_sql ? "USING" : "WITH CHECK");
+}
+
+/* NULL for what a partition has from its parent, whose remedy mends both. */
+static const char *table_remedy(const struct exec *x, const struct definition *def)
+{
+    struct arena *a = x->arena;
+    const Sherd__V1__TableDesc *t = def->table;
+    const char *table = full_name(x, t->schema_id, t->name);
+    switch (def->owner.class) {
+    case OBJECT_RULE:
+        return arena_printf(a,
+                            t->materialized != 0 ? "DROP MATERIALIZED VIEW %s;"
+                                                 : "CREATE OR REPLACE VIEW %s AS ...;",
+                            table);
+    case OBJECT_DEFAULT: {
+        const Sherd__V1__ColumnDesc *c = t->columns[def->owner.part];
+        return arena_printf(a, "ALTER TABLE %s ALTER COLUMN %s %s;", table, quote_name(a, c->name),
+                            def->sql == &c->default_sql ? "SET DEFAULT ..." : "DROP EXPRESSION");
+    }
+    case OBJECT_CONSTRAINT: {
+        const Sherd__V1__ConstraintDesc *c =
+            constraint_with_oid(t->constraints, t->n_constraints, def->owner.part);
+        return c->parent_oid != 0 || c->is_only_inherited
+                   ? NULL
+                   : arena_printf(a, "ALTER TABLE %s DROP CONSTRAINT %s;", table,
+                                  quote_name(a, c->name));
+    }
+    case OBJECT_INDEX: {
+        const Sherd__V1__IndexDesc *ix = index_with_oid(t, def->owner.part);
+        return ix->parent_oid != 0 ? NULL
+               : index_is_exclusion(ix)
+                   ? arena_printf(a, "ALTER TABLE %s DROP CONSTRAINT %s;", table,
+                                  quote_name(a, ix->name))
+                   : arena_printf(a, "DROP INDEX %s;", full_name(x, t->schema_id, ix->name));
+    }
+    case OBJECT_POLICY:
+        return policy_remedy(a, def, table);
+    case OBJECT_RELATION:
+        return "Copy the rows into a table with another partition key.";
+    default:
+        return "Drop it, and create it again.";
+    }
+}
+
+static const char *domain_remedy(const struct exec *x, const struct definition *def)
+{
+    const Sherd__V1__TypeDesc *t = def->domain;
+    const char *domain = full_name(x, t->schema_id, t->name);
+    if (def->owner.class != OBJECT_CONSTRAINT) {
+        return arena_printf(x->arena, "ALTER DOMAIN %s SET DEFAULT ...;", domain);
+    }
+    const char *name = constraint_with_oid(t->checks, t->n_checks, def->owner.part)->name;
+    return arena_printf(x->arena, "ALTER DOMAIN %s DROP CONSTRAINT %s;", domain,
+                        quote_name(x->arena, name));
+}
+
+static bool is_reported(const struct survey *s, struct object_ref o)
+{
+    return o.class == OBJECT_INDEX && o.class == s->last.class && o.part == s->last.part;
+}
+
+static struct status *see_definition(void *ctx, const struct definition *def)
+{
+    struct survey *s = ctx;
+    struct exec *x = s->x;
+    if (definition_is_unbound(def) || is_reported(s, def->owner) ||
+        (def->owner.class == OBJECT_DEFAULT && def->table->columns[def->owner.part]->is_virtual)) {
+        return NULL;
+    }
+    SCOPED_ARENA(scratch);
+    TRY(turn_share(s->f));
+    struct status *st = definition_verify(s->f, &x->env, scratch, def);
+    if (!error_is_of_data(st)) {
+        return st;
+    }
+    const char *error = arena_strdup(x->arena, st->message);
+    status_free(st);
+    const char *remedy = def->table != NULL ? table_remedy(x, def) : domain_remedy(x, def);
+    if (remedy != NULL) {
+        struct object_ref object = def->owner;
+        object.class = object.class == OBJECT_RULE ? OBJECT_RELATION : object.class;
+        const char *name = object_description(&x->env, x->arena, object);
+        system_row(s->out,
+                   (struct datum[]){datum_bytes(slice_str(name)), datum_bytes(slice_str(error)),
+                                    datum_bytes(slice_str(remedy))});
+    }
+    s->last = def->owner;
+    return arena_reserve(x->arena, 0);
+}
+
+/* Only an owner can mend a definition. */
+static bool is_owner(const struct plan_env *env, const char *owner)
+{
+    struct actor user = env_reader(env);
+    return actor_is_super(user) ||
+           actor_is(user, role_of_owner(env->catalog, owner), MEMBER_INHERITS);
+}
+
+static bool see_member(void *ctx, struct slice key, const void *descriptor)
+{
+    struct survey *s = ctx;
+    const struct plan_env *env = &s->x->env;
+    const ProtobufCMessage *m = descriptor;
+    (void)key;
+    if (m->descriptor == &sherd__v1__type_desc__descriptor &&
+        is_owner(env, ((const Sherd__V1__TypeDesc *)descriptor)->owner)) {
+        s->st = definitions_each(m, see_definition, s);
+    }
+    return s->st == NULL;
+}
+
+struct status *system_fill_refused_definitions(struct fiber *f, struct exec *x,
+                                               struct system_rows *rows)
+{
+    struct survey s = {.f = f, .x = x, .out = rows};
+    struct table_list all = tables_of(x->env.catalog, x->env.database_id, x->arena);
+    for (int i = 0; i < all.n; i++) {
+        if (!table_is_of_others(&x->env, all.v[i]) && is_owner(&x->env, all.v[i]->owner)) {
+            TRY(definitions_each(&all.v[i]->base, see_definition, &s));
+        }
+    }
+    catalog_each_in_database(x->env.catalog, x->env.database_id, see_member, &s);
+    return s.st;
+}
