@@ -1,5 +1,5 @@
-/* A program that test_compat.py compiles against the sherd.h of each earlier release, and runs with
- * today's library. Its argument is an endpoint. HAS_COPY is defined if the header has COPY. */
+/* A program that test_compat.py compiles against the sherd.h of the previous release, and runs with
+ * today's library. Its argument is an endpoint. */
 #include "sherd.h"
 
 #include <stdio.h>
@@ -113,7 +113,6 @@ static void results(sherd_connection *db)
     sherd_error_free(e);
 }
 
-#ifdef HAS_COPY
 static void copy(sherd_connection *db)
 {
     sherd_result *r = NULL;
@@ -130,7 +129,6 @@ static void copy(sherd_connection *db)
     EXPECT(length == 4 && memcmp(data, "3\tx\n", 4) == 0);
     sherd_result_free(r);
 }
-#endif
 
 int main(int argc, char **argv)
 {
@@ -147,9 +145,7 @@ int main(int argc, char **argv)
     OK(sherd_execute(db, "CREATE TABLE t (id int PRIMARY KEY, name text)", 0, NULL, NULL));
     transactions(db);
     results(db);
-#ifdef HAS_COPY
     copy(db);
-#endif
     OK(sherd_execute(db, "DROP TABLE t; DO $$BEGIN RAISE NOTICE 'hello'; END$$", 0, NULL, NULL));
     EXPECT(notices == 1);
     sherd_disconnect(db);

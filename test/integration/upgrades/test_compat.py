@@ -1,6 +1,6 @@
 #!/usr/bin/python3
-"""What earlier releases stored opens whole and goes on, and what they offered to programs is still there: the folders
-of test/compat (its README tells what is in them)."""
+"""What earlier releases stored opens whole and goes on, and what the previous one offered to programs is still there: the
+folders of test/compat (its README tells what is in them)."""
 import os
 import re
 import shutil
@@ -25,7 +25,8 @@ ROOT = os.path.abspath(os.path.join(os.path.dirname(__file__), "..", "..", "..")
 COMPAT = os.path.join(ROOT, "test", "compat")
 FIRST = "23d42a3"
 RELEASES = [FIRST, "d8363f1", "85e77cb", "c6b0b39", "e0bc008", "87fa256", "532768d", "2b402de", "77299c8", "b0e992c4", "9e3f0c75",
-            "01a3210f", "6297497b", "6e94d49f", "9f2fcff0", "3effddca", "37401b06", "6daffb0e"]
+            "01a3210f", "6297497b", "6e94d49f", "9f2fcff0", "3effddca", "37401b06", "6daffb0e", "f1991cd4a"]
+PREVIOUS = RELEASES[-1]
 SHOPS = RELEASES[4:]  # their tables are in the schema "shop"
 
 
@@ -95,7 +96,11 @@ def early_index_covers_after_reindex(conn):
 
 def old_backup_is_restored(c, release):
     conn, url = c.connect_retry(1), f"file://{c.dir}/backup"
-    query(conn, "VERIFY ARCHIVE %s", (url,))
+    try:
+        query(conn, "VERIFY ARCHIVE %s", (url,))
+        expect(release != "f1991cd4a", "VERIFY passes an index that cannot be restored")
+    except psycopg2.errors.ObjectNotInPrerequisiteState as e:
+        expect('index "tags_regexp_replace_idx"' in str(e), str(e))
     query(conn, "RESTORE DATABASE sherd AS again FROM %s", (url,))
     again = c.connect_retry(2, database="again")
     tables = ["types", "hashed", "lines", "more", "parted", "totals"]
@@ -161,12 +166,65 @@ def new_forms_wait(conn, forms, version):
     expect(not taken, f"accepted before version {version}: {taken}")
 
 
+REFUSED_AT_F199 = {
+    "setting sherd.domain_arrays": "ALTER ROLE warden RESET sherd.domain_arrays;",
+    "setting sherd.strict_sql": "ALTER ROLE warden RESET sherd.strict_sql;",
+    **{f"database {database}, {name}": remedy for database in ("leaf", "sherd") for name, remedy in (
+        ("index yard.tags_regexp_replace_idx", "DROP INDEX yard.tags_regexp_replace_idx;"),
+        ("view yard.sorted", "CREATE OR REPLACE VIEW yard.sorted AS ...;"))},
+}
+# The patterns are not compiled while the table is empty.
+OTHER_REFUSED = """CREATE SCHEMA odd; CREATE DOMAIN odd.word AS text CONSTRAINT low CHECK (VALUE ~ '(?i:a)');
+    CREATE TABLE odd.t (id int PRIMARY KEY, v text, w text DEFAULT substring(current_user::text, '(?i:a)'));
+    INSERT INTO odd.t VALUES (1, 'a', 'a'); ALTER TABLE odd.t ADD CONSTRAINT k CHECK (v ~ '(?i:a)') NOT VALID;
+    CREATE POLICY p ON odd.t USING (EXISTS (SELECT FROM regexp_matches(v, '(?i:a)')));
+    CREATE VIEW odd.literal AS SELECT regexp_like(v, '(?i:a)', 'q') FROM odd.t"""
+OTHER_REMEDIES = {
+    "ALTER DOMAIN odd.word DROP CONSTRAINT low;", "ALTER TABLE odd.t ALTER COLUMN w SET DEFAULT ...;",
+    "ALTER TABLE odd.t DROP CONSTRAINT k;", "ALTER POLICY p ON odd.t USING (...);",
+}
+
+
+def expect_write_names(conn, sql, name):
+    try:
+        query(conn, sql)
+        expect(False, f"{sql} succeeded")
+    except psycopg2.errors.InvalidRegularExpression as e:
+        expect(e.diag.context == name, f"{sql}: {e}")
+
+
+def refused_definitions_are_mended(c):
+    def listed():
+        return dict(re.findall(r"^(.*?): .*\n  remedy: (.*)", c.cli("upgrade", "status", "-p", str(c.sql_port(2) + 1)).stdout, re.M))
+    expect(listed() == REFUSED_AT_F199, str(listed()))
+    conn, remedies = c.connect(2), "SELECT remedy FROM sherd_refused_definitions()"
+    for sql in "INSERT INTO yard.tags VALUES (3, 'third')", "DELETE FROM yard.tags":
+        expect_write_names(conn, sql, 'index "tags_regexp_replace_idx" of table "tags"')
+    found = query(conn, "SELECT DISTINCT object_name, problem FROM sherd_check('yard.tags')")
+    expect(found == [("tags_regexp_replace_idx", "index expression fails")], str(found))
+    for role, count in ("clerk", 0), ("warden", 2):
+        expect(len(query(conn, f"SET ROLE {role}; {remedies}")) == count, f"what {role} sees")
+        query(conn, "RESET ROLE")
+    for name, remedy in REFUSED_AT_F199.items():
+        query(c.connect(2, database="leaf") if "leaf" in name else conn, remedy.replace("...", "SELECT doc FROM yard.tags"))
+    expect(not listed(), "the remedies leave something")
+
+    query(conn, OTHER_REFUSED)
+    found = {remedy for remedy, in query(conn, remedies)}
+    expect(found == OTHER_REMEDIES, str(found))
+    for sql in "INSERT INTO odd.t VALUES (2, 'a', 'a')", "UPDATE odd.t SET v = 'b'":
+        expect_write_names(conn, sql, 'constraint "k" of table "t"')
+    query(conn, "DROP SCHEMA odd CASCADE")
+
+
 def stored(release):
     def case():
         data = Stored(release)
         keys = os.path.join(data.dir, "storage.keys")
         with mock.patch.dict(os.environ, {"SHERDD_STORAGE_KEY_FILE": keys} if os.path.exists(keys) else {}), data as c:
             check(c, release, 1)
+            if release == "f1991cd4a":
+                refused_definitions_are_mended(c)
             nothing_is_damaged(c.connect_retry(1))
             conn = c.connect(2)
             query(conn, "CREATE TABLE later (id int PRIMARY KEY, v text)")
@@ -356,46 +414,39 @@ def header_facts(text):
     return facts
 
 
-def header(release):
-    def case():
-        old, new = os.path.join(COMPAT, release), os.path.join(ROOT, "client", "include")
-        with open(os.path.join(old, "sherd.h")) as f:
-            text = strip_comments(f.read())
-        functions = re.findall(r"^SHERD_API [^;]+;", text, re.S | re.M)
-        facts = header_facts(text)
-        expect(len(functions) > 30 and len(facts) > 50, f"{len(functions)} functions, {len(facts)} facts: misread")
-        with tempfile.TemporaryDirectory() as d:
-            with open(f"{d}/facts.c", "w") as f:
-                f.write('#include "sherd.h"\n#include <stdio.h>\nint main(void) {\n')
-                f.writelines(f'printf("%s = %lld\\n", "{x}", (long long)({x}));\n' for x in facts)
-                f.write("return 0; }\n")
-            answers = []
-            for where in (old, new):
-                run("cc", "-I", where, "-o", f"{d}/facts", f"{d}/facts.c")
-                answers.append(run(f"{d}/facts").splitlines())
-            changed = [f"{a}, now {b}" for a, b in zip(*answers) if a != b]
-            expect(not changed, "\n".join(changed))
-            with open(f"{d}/functions.c", "w") as f:  # declared twice: another type is an error
-                f.write('#include "sherd.h"\n' + "\n".join(functions) + "\n")
-            run("cc", "-Werror", "-I", new, "-c", "-o", f"{d}/functions.o", f"{d}/functions.c")
-        return f"{len(functions)} functions, {len(facts)} constants and fields"
-    return case
+def header():
+    old, new = os.path.join(COMPAT, PREVIOUS), os.path.join(ROOT, "client", "include")
+    with open(os.path.join(old, "sherd.h")) as f:
+        text = strip_comments(f.read())
+    functions = re.findall(r"^SHERD_API [^;]+;", text, re.S | re.M)
+    facts = header_facts(text)
+    expect(len(functions) > 30 and len(facts) > 50, f"{len(functions)} functions, {len(facts)} facts: misread")
+    with tempfile.TemporaryDirectory() as d:
+        with open(f"{d}/facts.c", "w") as f:
+            f.write('#include "sherd.h"\n#include <stdio.h>\nint main(void) {\n')
+            f.writelines(f'printf("%s = %lld\\n", "{x}", (long long)({x}));\n' for x in facts)
+            f.write("return 0; }\n")
+        answers = []
+        for where in (old, new):
+            run("cc", "-I", where, "-o", f"{d}/facts", f"{d}/facts.c")
+            answers.append(run(f"{d}/facts").splitlines())
+        changed = [f"{a}, now {b}" for a, b in zip(*answers) if a != b]
+        expect(not changed, "\n".join(changed))
+        with open(f"{d}/functions.c", "w") as f:  # declared twice: another type is an error
+            f.write('#include "sherd.h"\n' + "\n".join(functions) + "\n")
+        run("cc", "-Werror", "-I", new, "-c", "-o", f"{d}/functions.o", f"{d}/functions.c")
+    return f"{len(functions)} functions, {len(facts)} constants and fields"
 
 
-def old_programs():
+def old_program():
     """The program also refers to each function of its header, so it links only if the library exports them all."""
-    headers = {}
-    for release in RELEASES:
-        with open(os.path.join(COMPAT, release, "sherd.h")) as f:
-            headers[f.read()] = release
+    with open(os.path.join(COMPAT, PREVIOUS, "sherd.h")) as f:
+        functions = re.findall(r"^SHERD_API [^(]*\b(sherd_\w+)\(", f.read(), re.M)
     with Cluster(1) as c, tempfile.TemporaryDirectory() as d:
-        for text, release in headers.items():
-            functions = re.findall(r"^SHERD_API [^(]*\b(sherd_\w+)\(", text, re.M)
-            command = compile_program(d, f"{COMPAT}/program.c", f"-I{COMPAT}/{release}", *["-DHAS_COPY"] * ("sherd_copy_send" in functions),
-                                      *(f"-Wl,--require-defined={name}" for name in functions))
-            expect("[libsherd.so.0]" in run("readelf", "-d", command[-1]), "the library has another name")
-            run(*command, f"127.0.0.1:{c.port + 1}")
-    return f"{len(headers)} different headers"
+        command = compile_program(d, f"{COMPAT}/program.c", f"-I{COMPAT}/{PREVIOUS}",
+                                  *(f"-Wl,--require-defined={name}" for name in functions))
+        expect("[libsherd.so.0]" in run("readelf", "-d", command[-1]), "the library has another name")
+        run(*command, f"127.0.0.1:{c.port + 1}")
 
 
 # ---- the .proto files ----
@@ -418,27 +469,26 @@ def descriptors(folder, *files):
     return facts
 
 
-def contract(release):
-    def case():
-        with tempfile.TemporaryDirectory() as d:
-            files = ("sherd/v1/common.proto", "sherd/v1/sql.proto")
-            os.makedirs(f"{d}/sherd/v1")
-            for f in files:
-                os.symlink(os.path.join(COMPAT, release, os.path.basename(f)), f"{d}/{f}")
-            old = descriptors(d, *files)
-        new = descriptors(os.path.join(ROOT, "api", "proto"), *files)
-        expect(len(old) > 50, f"only {len(old)} facts: misread")
-        lost = [f"{k}: {v}, now {new.get(k)}" for k, v in old.items() if new.get(k) != v]
-        expect(not lost, "\n".join(lost))
-        return f"{len(old)} fields, values and methods"
-    return case
+def contract():
+    with tempfile.TemporaryDirectory() as d:
+        files = ("sherd/v1/common.proto", "sherd/v1/sql.proto")
+        os.makedirs(f"{d}/sherd/v1")
+        for f in files:
+            os.symlink(os.path.join(COMPAT, PREVIOUS, os.path.basename(f)), f"{d}/{f}")
+        old = descriptors(d, *files)
+    new = descriptors(os.path.join(ROOT, "api", "proto"), *files)
+    expect(len(old) > 50, f"only {len(old)} facts: misread")
+    lost = [f"{k}: {v}, now {new.get(k)}" for k, v in old.items() if new.get(k) != v]
+    expect(not lost, "\n".join(lost))
+    return f"{len(old)} fields, values and methods"
 
 
 if __name__ == "__main__":
     wanted = sys.argv[1] if len(sys.argv) > 1 else ""
-    cases = [(f"{what} of {r}", make(r)) for r in RELEASES
-             for what, make in (("the header", header), ("the gRPC contract", contract), ("the data", stored))]
-    cases.append(("programs compiled against each header", old_programs))
+    cases = [(f"the data of {r}", stored(r)) for r in RELEASES]
+    cases.append((f"the header of {PREVIOUS}", header))
+    cases.append((f"the gRPC contract of {PREVIOUS}", contract))
+    cases.append((f"a program compiled against the header of {PREVIOUS}", old_program))
     cases.append(("the encrypted data of 01a3210f", encrypted_data))
     cases.append(("the slots and the text search of 0.9.1", slots_and_text_search))
     cases.append(("the covering indexes of 0.10.0", covering_indexes))
