@@ -18,6 +18,7 @@
 #include "metadata/key_kinds.h"
 #include "metadata/large_catalog.h"
 #include "metadata/placement.h"
+#include "metadata/slots.h"
 #include "schema/logging.h"
 #include "sql/codec.h"
 #include "sql/collator.h"
@@ -641,15 +642,28 @@ static struct status *renumber_all(struct planning *p)
 
 /* ---- the plan ---- */
 
-/* A restore writes its rows past the journals. */
+static bool has_live_slot(struct records slots, uint32_t database_id)
+{
+    bool has = false;
+    for (int i = 0; i < slots.n; i++) {
+        const Sherd__V1__SlotDesc *slot = slots.v[i];
+        has |= slot->database_id == database_id && !slot_is_lost(slot);
+    }
+    return has;
+}
+
+/* A restore writes its rows past the journals. These outlast the last slot for a moment. */
 static struct status *check_slots(const struct planning *p)
 {
+    struct records slots =
+        records_list(p->d->router, p->d->a, META_PREFIX_SLOT, &sherd__v1__slot_desc__descriptor);
     EACH_OBJECT(o, p)
     {
         uint64_t revision = 0;
-        if (o->is_taken && o->kind == KIND_TABLE &&
-            logging_scope_of(p->d->router, id_map_get(&p->ids, o->database_id), &revision) !=
-                LOGGING_OFF) {
+        uint32_t database_id =
+            o->is_taken && o->kind == KIND_TABLE ? id_map_get(&p->ids, o->database_id) : 0;
+        if (database_id != 0 && has_live_slot(slots, database_id) &&
+            logging_scope_of(p->d->router, database_id, &revision) != LOGGING_OFF) {
             struct status *st = status_sql(
                 INVALID, "01000", "the database's replication slots will not get the restored rows");
             st = status_hint(st, "Copy the tables to the consumers that need them.");
