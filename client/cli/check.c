@@ -248,7 +248,7 @@ static bool list_refused(struct check_command *c)
     return true;
 }
 
-int check_definitions(const char *host, uint16_t port)
+void check_definitions(const char *host, uint16_t port)
 {
     struct check_command c = command_at(host, port, run_definitions);
     c.is_incomplete = !shell_connect(&c.shell, c.database);
@@ -262,7 +262,6 @@ int check_definitions(const char *host, uint16_t port)
     }
     sherd_disconnect(c.shell.connection);
     mem_free(c.shell.database);
-    return c.is_incomplete ? EXIT_USAGE : EXIT_OK;
 }
 
 /* ---- the command ---- */

@@ -4,8 +4,8 @@
 
 #include <stdint.h>
 
-/* Prints the stored definitions and settings that the node refuses, in all databases. Returns the exit
- * code, which is 2 if the list is incomplete. */
-int check_definitions(const char *host, uint16_t port);
+/* Prints the stored definitions and settings that the node refuses, in all databases. It says so if
+ * the list is incomplete. */
+void check_definitions(const char *host, uint16_t port);
 
 #endif

@@ -129,7 +129,10 @@ static int show(const struct options *o)
                : o->is_json ? print_json(r)
                             : print_text(r);
     arena_destroy(a);
-    return code == EXIT_OK && !o->is_json ? check_definitions(o->host, o->port) : code;
+    if (code == EXIT_OK && !o->is_json) {
+        check_definitions(o->host, o->port);
+    }
+    return code;
 }
 
 static int finish(struct options *o)
