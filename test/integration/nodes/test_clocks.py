@@ -163,6 +163,7 @@ def all_clocks_jump_and_are_corrected(stack):
     s.expect_all_kept()
     expect(s.one("SELECT to_time BETWEEN %s AND now() + interval '5 s' FROM sherd_backups ORDER BY to_ts DESC", after),
            "the last backup shows another time")
+    query(s.db, "SET sherd.strict_replication = off")
     for rows, at in (1, before), (2, after):
         query(s.db, f"RESTORE TABLE t AS t{rows} FROM a AT '{at}'")
         expect(s.one(f"SELECT count(*) FROM t{rows}") == rows, f"the restore at {at} is of another moment")

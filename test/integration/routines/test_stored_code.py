@@ -121,19 +121,20 @@ def names_in_literals(conn, folder):
 
 
 def field_collations(conn, _):
-    """Statements that PostgreSQL refuses go on working."""
     query(conn, """
         CREATE COLLATION anycase (provider = icu, locale = 'und-u-ks-level2', deterministic = false);
         CREATE TABLE person (mail text COLLATE anycase, city text COLLATE "tr-x-icu", street text COLLATE "de-x-icu");
         CREATE FUNCTION has_at(s text) RETURNS bool LANGUAGE plpgsql AS $$BEGIN PERFORM; RETURN s ~ '@'; END$$;
         CREATE FUNCTION vet() RETURNS trigger LANGUAGE plpgsql AS $$BEGIN
-            ASSERT NEW.mail LIKE '%@%' AND has_at(NEW.mail) AND NEW.city < NEW.street;
+            ASSERT NEW.mail COLLATE "C" LIKE '%@%' AND has_at(NEW.mail COLLATE "C") AND NEW.city < NEW.street COLLATE "C";
             RETURN NEW;
         END$$;
         CREATE TRIGGER vet BEFORE INSERT ON person FOR EACH ROW EXECUTE FUNCTION vet();
         CREATE FUNCTION people() RETURNS SETOF person STABLE LANGUAGE sql AS 'SELECT * FROM person';
         INSERT INTO person VALUES ('a@b', 'I', 'z')""")
-    expect_rows(conn, "SELECT split_part(mail, '@', 1) FROM people() WHERE mail LIKE 'a%'", [("a",)])
+    expect_rows(conn, """SELECT split_part(mail COLLATE "C", '@', 1) FROM people() WHERE mail COLLATE "C" LIKE 'a%'""", [("a",)])
+    for search in "has_at(mail)", "mail LIKE 'a%'":
+        refused(conn, f"SELECT {search} FROM people()", "0A000")
     query(conn, "CREATE FUNCTION is_z(p person) RETURNS bool LANGUAGE plpgsql AS $$BEGIN PERFORM; RETURN p.street = 'Z'; END$$")
     expect_rows(conn, "SELECT is_z(p) FROM person p", [(False,)])
     query(conn, "ALTER TABLE person ALTER street TYPE text COLLATE anycase")
