@@ -175,9 +175,11 @@ void overload_note(struct admission_limit *l, struct overload_pass *p,
     p->cost_ns += max_u64(used->cpu_ns, used->rows * ROW_NS);
     p->run_ns = p->run_ns != 0 ? p->run_ns : now - began_ns;
     p->is_cut_short |= used->is_cut_short;
-    if (used->only_reads && deadline != 0 && now >= deadline && c->ended_ns < began_ns) {
+    /* A shard can report the timeout a little before this loop's time has reached the deadline. */
+    bool is_late = deadline != 0 && now + (now - began_ns) / 8 >= deadline;
+    if (used->only_reads && is_late && c->ended_ns < began_ns) {
         note_standstill(c, now - began_ns);
-    } else if (!p->is_cut_short) {
+    } else if (!p->is_cut_short && !is_late) {
         c->ended_ns = now;
     }
     /* A few long statements cause little lag, but may still keep each other from ending in time. */
