@@ -8,6 +8,7 @@
 #include "base/stack.h"
 #include "catalog/permitted.h"
 #include "catalog/table.h"
+#include "jobs/retry.h"
 #include "sql/text/regex_rules.h"
 #include "view.h"
 
@@ -140,6 +141,13 @@ struct status *definition_verify(struct fiber *f, const struct plan_env *env, st
 }
 
 /* ---- the errors of writes ---- */
+
+bool error_is_of_data(const struct status *st)
+{
+    return st != NULL && !error_is_transient(st) && !status_is(st, STATUS_IO) &&
+           !status_is(st, STATUS_CORRUPT) && strncmp(st->sqlstate, "53", 2) != 0 &&
+           strncmp(st->sqlstate, "57", 2) != 0;
+}
 
 /* Other errors of class 22 are those of a value, and keep PostgreSQL's context. */
 static bool is_of_definition(const struct status *st)

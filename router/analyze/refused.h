@@ -10,6 +10,9 @@ struct status *definition_verify(struct fiber *f, const struct plan_env *env, st
 /* 2201B if e has a constant regular expression that is invalid. Analysis does not compile those. */
 struct status *expr_verify_patterns(struct arena *a, const struct expr *e) STATUS_MUST_CHECK;
 
+/* Whether an error is due to definitions and rows, and not to the state of the cluster. */
+bool error_is_of_data(const struct status *st);
+
 /* These take the error of analyzing or computing an expression of t, or NULL. If the definition is at
  * fault and not the row, they add its name to the context. `kind` is a word such as "index". */
 struct status *blame_definition(struct status *st, const Sherd__V1__TableDesc *t, const char *kind,

@@ -2,6 +2,7 @@
 #include "derived.h"
 
 #include "analyze/analyze.h"
+#include "analyze/refused.h"
 #include "analyze/routine/index_code.h"
 #include "analyze/routine/key_rules.h"
 #include "base/log.h"

@@ -2,6 +2,7 @@
 #include "omitted.h"
 
 #include "analyze/analyze.h"
+#include "analyze/refused.h"
 #include "analyze/routine/index_code.h"
 #include "base/log.h"
 #include "catalog/dependency.h"
@@ -21,13 +22,6 @@ bool index_is_computed(const Sherd__V1__TableDesc *t, const Sherd__V1__IndexDesc
         is_computed |= t->columns[ix->columns[i]->ordinal]->is_virtual;
     }
     return is_computed;
-}
-
-bool error_is_of_data(const struct status *st)
-{
-    return st != NULL && !error_is_transient(st) && !status_is(st, STATUS_IO) &&
-           !status_is(st, STATUS_CORRUPT) && strncmp(st->sqlstate, "53", 2) != 0 &&
-           strncmp(st->sqlstate, "57", 2) != 0;
 }
 
 struct status *entries_open_one(struct ddl *d, const Sherd__V1__TableDesc *t,

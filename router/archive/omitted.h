@@ -21,8 +21,6 @@ struct omissions {
 
 /* Whether it has an expression or a predicate. No foreign key or replica identity uses such an index. */
 bool index_is_computed(const Sherd__V1__TableDesc *t, const Sherd__V1__IndexDesc *ix);
-/* Whether an error is due to definitions and rows, and not to the state of the cluster. */
-bool error_is_of_data(const struct status *st);
 /* Like entries_open(), for only one secondary index. */
 struct status *entries_open_one(struct ddl *d, const Sherd__V1__TableDesc *t,
                                 Sherd__V1__IndexDesc *ix, struct entries **out) STATUS_MUST_CHECK;

@@ -5,6 +5,7 @@
 #include "omitted.h"
 #include "plan.h"
 
+#include "analyze/refused.h"
 #include "analyze/routine/index_code.h"
 #include "base/turn.h"
 #include "catalog/extensions/reference_systems.h"

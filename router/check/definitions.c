@@ -3,7 +3,6 @@
 #include "check.h"
 
 #include "analyze/refused.h"
-#include "archive/omitted.h"
 #include "base/scoped.h"
 #include "base/turn.h"
 #include "catalog/acl.h"
