@@ -82,7 +82,7 @@ static struct status *omit_failing(struct ddl *d, struct datum *row,
         Sherd__V1__IndexDesc *ix = t->indexes[i];
         struct status *st =
             ix->inverted || index_is_computed(t, ix) ? try_index(d, t, ix, row) : NULL;
-        if (!error_is_of_data(st)) {
+        if (st == NULL || !error_is_of_data(st)) {
             TRY(st);
             continue;
         }
