@@ -162,14 +162,18 @@ static struct status *apply(struct applying *p)
     return updates && tag != PLAN_SELECT ? check(p, FOR_UPDATE, ROW_UPDATED) : NULL;
 }
 
-/* A policy may read its own table, as long as the one that holds there does not. */
-static bool recurses(const struct rights_use *u)
+struct status *policies_check_recursion(const struct rights_use *u)
 {
-    int times = 0;
-    for (const struct rights_use *o = u->as.policy_of; o != NULL; o = o->as.policy_of) {
-        times += o->table == u->table;
+    const struct rights_use *inner = u->as.policy_of;
+    for (const struct rights_use *o = inner != NULL ? inner->as.policy_of : NULL; o != NULL;
+         o = o->as.policy_of) {
+        if (o->table == inner->table) {
+            return status_sql(INVALID, "42P17",
+                              "infinite recursion detected in policy for relation \"%s\"",
+                              o->table->name);
+        }
     }
-    return times > 1;
+    return NULL;
 }
 
 struct status *policies_apply(struct analyzer *z, struct rights_use *u)
@@ -188,10 +192,6 @@ struct status *policies_apply(struct analyzer *z, struct rights_use *u)
                    ? status_hint(st, "To disable the policy for the table's owner, use ALTER TABLE "
                                      "NO FORCE ROW LEVEL SECURITY.")
                    : st;
-    }
-    if (recurses(u)) {
-        return status_sql(INVALID, "42P17",
-                          "infinite recursion detected in policy for relation \"%s\"", t->name);
     }
     u->is_applied = ARENA_ARRAY(z->a, bool, t->n_policies + 1);
     for (size_t i = 0; i < t->n_policies; i++) {
