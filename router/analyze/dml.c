@@ -599,7 +599,6 @@ static struct status *on_conflict(struct insert_state *in, struct nsitem *target
     TRY(set_list(z, sc, d, oc->target_list, oc->n_target_list));
     if (oc->where_clause != NULL) {
         TRY(analyze_cond(z, sc, oc->where_clause, "WHERE", &d->conflict_where));
-        TRY(ctid_guard_change(z, target->rel, d->conflict_where, NULL));
     }
     for (int c = 0; c < target->ncols; c++) { /* Reading such a value needs SELECT on its column. */
         struct var *v = &z->q->vars[target->vars[c]];
@@ -912,8 +911,7 @@ static struct status *change(struct analyzer *z, struct scope *parent, const str
         TRY(analyze_cond(z, sc, c->where, "WHERE", &cond));
     }
     TRY(view_target_where(z, d->view, &cond));
-    TRY(ctid_guard_change(z, self, cond, &r));
-    r = rel_filter(z->q, r, cond);
+    r = rel_filter(z->q, ctid_rows_to_test(z, r, cond), cond);
     self->lock = is_update ? LOCK_NO_KEY_UPDATE : LOCK_UPDATE; /* see update_ops() for keys */
     TRY(returning_list(z, sc, d, target, c->returning, c->nreturning));
     r = rel_new(z->q, REL_LOCK, r);

@@ -5,7 +5,6 @@
  */
 #include "select.h"
 
-#include "analyze/expr/row_address_test.h"
 #include "analyze/refusal.h"
 #include "analyze/rel_facts.h"
 #include "analyze/rights.h"
@@ -52,7 +51,6 @@ static struct status *lock_node(struct analyzer *z, const struct locking *l, str
             r->lock_wait = l->wait;
         }
         z->q->has_locks = true;
-        TRY(ctid_guard_lock(z, r));
         break;
     case REL_SYSTEM: /* PostgreSQL does not lock the rows of settings or activity either. */
         if (r->system->oid >= OID_FIRST_OF_USERS) {

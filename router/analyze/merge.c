@@ -5,7 +5,6 @@
 #include "dml.h"
 
 #include "analyze/expr/record.h"
-#include "analyze/expr/row_address_test.h"
 #include "analyze/parse/new_words.h"
 #include "returning.h"
 #include "select.h"
@@ -225,7 +224,6 @@ struct status *merge_stmt(struct analyzer *z, struct scope *parent, const PgQuer
         TRY(action(z, seen[d->actions[i].match], d, s->merge_when_clauses[i]->merge_when_clause,
                    &d->actions[i]));
     }
-    TRY(ctid_guard_change(z, self, on, NULL));
     if (s->n_returning_list > 0) {
         d->action_name = query_column(z->q, query_var(z->q, "merge_action", TYPE_TEXT, -1));
         both->merged = d;

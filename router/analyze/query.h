@@ -291,7 +291,6 @@ struct query {
     type_oid *param_types;
     int nparam_domains;
     type_oid *param_domains; /* by parameter: the domain that the client is told, or 0 */
-    type_oid ctid_key_type;  /* of the key whose ctid is compared with a parameter; or 0 */
     struct rights *rights; /* NULL: it needs none */
     struct authority by;   /* of its struct plan_env, and so is the next */
     bool refuses_policies;
@@ -301,7 +300,7 @@ struct query {
     bool wants_values;        /* a literal means something else than a parameter of its type */
     bool assumes_default_io;  /* shards print or read values for it, with the default settings */
     unsigned domain_values;   /* counts values that have a domain, or may have lost one */
-    bool changes_rows;        /* It updates or deletes some. */
+    bool uses_addresses;      /* of rows: analyze/expr/row_address.h */
     bool notifies;            /* calls pg_notify() */
     bool shows_catalog;       /* by a system relation */
     bool needs_lease;         /* it uses descriptors that no shard fences: schema/catalog_lease.h */

@@ -62,7 +62,7 @@ static struct status *read_params(struct session *s, struct prepared *p,
         if (v->kind_case == SHERD__V1__VALUE__KIND_TEXT) {
             struct slice text = arena_copy(a, slice_str(v->text));
             TRY(type_check_text(text));
-            TRY(prepared_param_input(s, p, a, types[i], text, &params[i]));
+            TRY(type_input(a, session_io(s), types[i], -1, text, &params[i]));
         } else if (v->kind_case == SHERD__V1__VALUE__KIND_BINARY) {
             struct slice bytes = arena_copy(a, pb_slice(v->binary));
             TRY(type_recv(a, session_io(s), types[i], -1, bytes, &params[i]));

@@ -510,15 +510,13 @@ static struct status *read_formats(struct reader *r, const char *message, struct
     return NULL;
 }
 
-/* p: the statement whose parameter it is; or NULL. */
-static struct status *read_value(struct conn *c, const struct prepared *p, struct arena *a,
-                                 type_oid type, int16_t format, struct slice value,
-                                 struct datum *out)
+static struct status *read_value(struct conn *c, struct arena *a, type_oid type, int16_t format,
+                                 struct slice value, struct datum *out)
 {
     struct encoding *e = session_encoding(c->session);
     TRY(encoding_read_value(e, a, format == 1 ? type : TYPE_TEXT, &value));
     return format == 1 ? type_recv(a, session_io(c->session), type, -1, value, out)
-                       : prepared_param_input(c->session, p, a, type, value, out);
+                       : type_input(a, session_io(c->session), type, -1, value, out);
 }
 
 static struct status *read_parameters(struct reader *r, struct arena *a, struct conn *c,
@@ -539,7 +537,7 @@ static struct status *read_parameters(struct reader *r, struct arena *a, struct 
         }
         type_oid type = (int)i < known && types[i] != 0 ? types[i] : TYPE_TEXT;
         int16_t format = nformats == 0 ? 0 : nformats == 1 ? formats[0] : formats[i];
-        TRY(read_value(c, p, a, type, format, value, &params[i]));
+        TRY(read_value(c, a, type, format, value, &params[i]));
     }
     return NULL;
 }
@@ -818,7 +816,7 @@ static struct status *read_arguments(struct reader *r, struct arena *a, struct c
             return damaged("FunctionCall");
         }
         args[i] = DATUM_NULL;
-        TRY(len != UINT32_MAX ? read_value(c, NULL, a, func->args[i],
+        TRY(len != UINT32_MAX ? read_value(c, a, func->args[i],
                                            format_of(formats, (int)nformats, i), value, &args[i])
                               : NULL);
     }

@@ -14,6 +14,7 @@
 #include "analyze/analyze.h"
 #include "analyze/analyze_limits.h"
 #include "analyze/expr/parameters.h"
+#include "analyze/expr/row_address_guard.h"
 #include "analyze/rights.h"
 #include "analyze/routine/inline_trigger.h"
 #include "analyze/routine/routines.h"
@@ -26,9 +27,9 @@
 #include "catalog/name_uses.h"
 #include "catalog/routine_uses.h"
 #include "explain_options.h"
+#include "outline/outline.h"
 #include "pins.h"
 #include "reports.h"
-#include "outline/outline.h"
 #include "router/plan.h"
 #include "row_locks.h"
 #include "shard_work.h"
@@ -323,6 +324,7 @@ static struct status *make(struct plan *p, struct analyzer *z, const PgQuery__No
         TRY(variables->analyzed(variables, z));
     }
     TRY(analyze_unread_ctes(z));
+    TRY(ctid_guard(z, &q->block));
     TRY(rights_finish(z));
     TRY(q->dml != NULL ? inline_triggers(z, q->dml) : NULL);
     TRY(params_known(q));

@@ -357,12 +357,7 @@ struct status *pl_coerce(struct analyzer *z, struct expr *e, const struct pl_typ
     struct status *st = coerce(z, e, to->oid, typmod, CAST_ASSIGNMENT, out);
     if (is_missing_cast(st, e)) {
         status_free(st);
-        if ((e->type == TYPE_TID || e->type == TYPE_TID_ARRAY) && to->oid != TYPE_POINT &&
-            to->oid != type_array(TYPE_POINT) && !type_is_record(to->oid)) {
-            e = address_key_text(z, e); /* a ctid, into a variable for its key */
-        } else {
-            e = ctid_guard_cast(z, e, to->oid);
-        }
+        e = ctid_guard_cast(z, e, to->oid);
         st = coerce(z, by_text(z, e, to->oid), to->oid, typmod, CAST_ASSIGNMENT, out);
     }
     TRY(st);

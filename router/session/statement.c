@@ -16,7 +16,6 @@
 #include "plan/formats.h"
 #include "row_binding.h"
 #include "schema/change.h"
-#include "session/functions/row_addresses.h"
 #include "session/retry/blocked.h"
 #include "session/routine/sealed.h"
 #include "stats/stats.h"
@@ -90,9 +89,8 @@ int prepared_columns(const struct prepared *p, const struct plan_column **out)
 bool prepared_means_the_same(const struct session *s, const struct prepared *p)
 {
     return p->fetched == NULL && p->query == NULL && p->stub == NULL &&
-           (p->plan == NULL ||
-            (!plan_reads_clock(p->plan) && formats_read_alike(p->plan, &s->io) &&
-             formats_fold_alike(p->plan, &s->io) && address_param_key(p, TYPE_TID) == 0));
+           (p->plan == NULL || (!plan_reads_clock(p->plan) && formats_read_alike(p->plan, &s->io) &&
+                                formats_fold_alike(p->plan, &s->io)));
 }
 
 /* PostgreSQL folds constants when it first runs a query, and keeps the result. It has no plan for a CALL. */
@@ -155,7 +153,7 @@ static bool has_valid_plan(struct session *s, struct prepared *p, uint64_t *out_
                     plan_is_reusable(p->plan, c) && plan_stats_are_current(s->router, p->plan) &&
                     plan_is_for(p->plan, env.io) &&
                     (keeps_folds(p) || formats_fold_alike(p->plan, env.io)) &&
-                    (!env.avoids_plan_cache || address_param_key(p, TYPE_TID) != 0);
+                    !env.avoids_plan_cache;
     *out_revision = catalog_revision(c);
     catalog_unref(c);
     return is_valid;
@@ -500,25 +498,6 @@ static struct status *run_prepared(struct fiber *f, struct session *s, struct pr
     return portal_run_all(f, &p, sink);
 }
 
-/* The arguments that are compared with ctid may be keys instead of tids. */
-static struct status *keys_as_arguments(struct fiber *f, const struct exec *x, struct parsed *p,
-                                        const PgQuery__Node *n, const struct prepared *q,
-                                        struct datum *out)
-{
-    type_oid *types = ARENA_ARRAY(x->arena, type_oid, q->nparams);
-    for (int i = 0; i < q->nparams; i++) {
-        type_oid key = address_param_key(q, q->param_types[i]);
-        types[i] = key != 0 ? key : q->param_types[i];
-    }
-    TRY(plan_arguments(f, x, p, n, q->is_inner ? parsed_node(q->parsed, 0) : NULL, types, out));
-    for (int i = 0; i < q->nparams; i++) {
-        if (types[i] != q->param_types[i]) {
-            TRY(address_param_of_key(x->env.session, q, q->param_types[i], x->arena, &out[i]));
-        }
-    }
-    return NULL;
-}
-
 static struct status *execute_arguments(struct fiber *f, struct session *s, struct parsed *p,
                                         const PgQuery__Node *n, const struct prepared *q,
                                         struct arena *a, struct datum **out)
@@ -540,11 +519,6 @@ static struct status *execute_arguments(struct fiber *f, struct session *s, stru
     *out = ARENA_ARRAY(a, struct datum, given + 1);
     const void *prepare = q->is_inner ? parsed_node(q->parsed, 0) : NULL;
     struct status *st = plan_arguments(f, &x, p, n, prepare, q->param_types, *out);
-    if (status_is(st, STATUS_INVALID) && address_param_key(q, TYPE_TID) != 0 &&
-        !status_consume(keys_as_arguments(f, &x, p, n, q, *out))) {
-        status_free(st);
-        st = NULL;
-    }
     catalog_unref(c);
     return st;
 }

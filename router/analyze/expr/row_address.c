@@ -19,12 +19,11 @@
     }
 
 static const struct func_def functions[ADDRESS_FUNCTIONS] = {
-    [ADDRESS_GIVE] = FUNCTION("row_address"),   [ADDRESS_GIVE_ALL] = FUNCTION("row_addresses"),
-    [ADDRESS_PEEK] = FUNCTION("address_of"),    [ADDRESS_FOUND] = FUNCTION("only_row"),
-    [ADDRESS_KEY] = FUNCTION("key_at"),         [ADDRESS_KEYS] = FUNCTION("keys_at"),
-    [ADDRESS_ROWS] = FUNCTION("key_rows_at"),   [ADDRESS_KEY_TEXT] = FUNCTION("key_text_at"),
-    [ADDRESS_BOUND] = FUNCTION("key_bound"),    [ADDRESS_REACHES] = FUNCTION("reaches_keys"),
-    [ADDRESS_SPLIT] = FUNCTION("split_address")};
+    [ADDRESS_GIVE] = FUNCTION("row_address"),     [ADDRESS_GIVE_ALL] = FUNCTION("row_addresses"),
+    [ADDRESS_PEEK] = FUNCTION("address_of"),      [ADDRESS_FOUND] = FUNCTION("only_row"),
+    [ADDRESS_KEY] = FUNCTION("key_at"),           [ADDRESS_KEYS] = FUNCTION("keys_at"),
+    [ADDRESS_ROWS] = FUNCTION("key_rows_at"),     [ADDRESS_BOUND] = FUNCTION("key_bound"),
+    [ADDRESS_REACHES] = FUNCTION("reaches_keys"), [ADDRESS_SPLIT] = FUNCTION("split_address")};
 
 enum address_function address_function_of(const struct func_def *f)
 {
@@ -50,13 +49,8 @@ struct expr *address_expr(struct analyzer *z, enum address_function which, type_
     struct expr *e = expr_call(z->a, &functions[which], result, n, copies);
     e->typmod = -1;
     e->location = args[0]->location;
+    z->q->uses_addresses = true;
     return e;
-}
-
-struct expr *address_key_text(struct analyzer *z, struct expr *address)
-{
-    type_oid result = type_element(address->type) != 0 ? TYPE_TEXT_ARRAY : TYPE_TEXT;
-    return address_expr(z, ADDRESS_KEY_TEXT, result, 1, &address);
 }
 
 bool is_address(struct analyzer *z, const struct expr *e, type_oid type)
@@ -73,13 +67,6 @@ bool is_address(struct analyzer *z, const struct expr *e, type_oid type)
 static type_oid key_type(const struct analyzer *z, const struct expr *ctid)
 {
     return query_ctid(z->q, ctid) == TYPE_TID_ARRAY ? type_element(ctid->type) : ctid->type;
-}
-
-void address_may_be_key(struct analyzer *z, const struct expr *ctid, const struct expr *address)
-{
-    if (expr_has_kind(address, EXPR_PARAM)) {
-        z->q->ctid_key_type = key_type(z, ctid);
-    }
 }
 
 /* ---- the mark ---- */
@@ -307,7 +294,6 @@ type_oid ctid_meet(struct analyzer *z, int n, struct expr **es)
             needs_addresses |= !ctid_have_same_key(z, first, e);
         } else if (is_address(z, e, mark)) {
             needs_addresses = true;
-            address_may_be_key(z, first, e);
         } else if (e->kind != EXPR_CONST || e->type != TYPE_UNKNOWN || !e->value.is_null) {
             return 0; /* They meet a key. */
         }
@@ -397,10 +383,19 @@ static bool gives_addresses(const struct analyzer *z)
     return z->env->variables == NULL || z->env->variables->analyzed == NULL;
 }
 
+/* RETURNING hands the new version to its writer, and postgres_fdw locks the rows that it writes. */
+static void settle_version(struct analyzer *z, struct expr *address)
+{
+    if (address->nargs > 1 && (z->q->dml != nullptr || z->q->has_locks)) {
+        call_append(z, address, expr_const(z->a, TYPE_BOOL, datum_bool(true)));
+    }
+}
+
 static void give_with_version(struct analyzer *z, struct block *b, int i)
 {
     struct expr *address = ctid_as_address(z, query_column(z->q, b->outs[i]));
     ctid_append_version_of_result(z, b->rel, b->outs[i], address);
+    settle_version(z, address);
     replace_result(z, b, i, address);
 }
 
@@ -448,6 +443,7 @@ void ctid_give_returning(struct analyzer *z, struct dml *d)
         d->returning[i] = ctid_as_address(z, key);
         if (query_ctid(z->q, key) == TYPE_TID) {
             ctid_append_version_of_target(z, key, d->returning[i]);
+            settle_version(z, d->returning[i]);
         }
     }
 }

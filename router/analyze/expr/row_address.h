@@ -10,6 +10,7 @@
  *   row_address.c        the mark, casts, parts of addresses, result columns, and common types
  *   row_address_call.c   arguments of functions
  *   row_address_test.c   operators, and the conditions by which the primary index finds the rows
+ *   row_address_guard.c  addresses that were read before their rows changed
  *
  * session/functions/row_addresses.h computes addresses, and finds the keys behind them. In stored
  * definitions, ctid has no mark.
@@ -21,20 +22,25 @@
 
 /* The session computes these. They are in no catalog, so a statement cannot name them. */
 enum address_function {
-    ADDRESS_GIVE,     /* (key [, table, version]): its address, which the session remembers */
+    ADDRESS_GIVE, /* (key [, table, version [, is_settled]]): its address, which the session remembers */
     ADDRESS_GIVE_ALL, /* (keys): the same for each element */
     ADDRESS_PEEK,     /* (key): the same without remembering it */
-    ADDRESS_FOUND, /* (test, key [, table, version]): the test, unless the row may not be the one meant */
+    ADDRESS_FOUND, /* (test, key [, trust [, table, version]]): the test, unless the row may have changed */
     ADDRESS_SPLIT, /* (text of an address): fails with ctid_refuse_split() */
     ADDRESS_KEY,   /* (tid, NULL of the key's type): the key, or NULL if no key has such a tid */
     ADDRESS_KEYS,  /* (tid[], NULL of a type, field or -1): that part of each key; NULL: unknown */
     ADDRESS_ROWS,  /* (tid[], NULL of each column's type...): the keys as records; NULL: unknown */
-    ADDRESS_KEY_TEXT, /* (tid or text, or an array): the key as text; other text stays as it is */
     /* (tid, NULL of the key's type, is_upper, is_last, is_inclusive): an end of an interval of
      * integers. It has all keys up to an upper bound, and no key from a lower bound on. */
     ADDRESS_BOUND,
     ADDRESS_REACHES, /* (tid, NULL of the key's type): whether a hash may lie below this bound */
     ADDRESS_FUNCTIONS
+};
+/* The rows that ADDRESS_FOUND accepts. */
+enum address_trust {
+    TRUST_UNCHANGED, /* those that are as they were when the session gave out their addresses */
+    TRUST_OWN,       /* also those whose addresses the statement has computed itself */
+    TRUST_ANY,
 };
 /* ADDRESS_FUNCTIONS if it is none of them. */
 enum address_function address_function_of(const struct func_def *f);
@@ -42,12 +48,8 @@ const struct func_def *address_function(enum address_function which);
 /* A call of one, with copies of the arguments that have no marks. */
 struct expr *address_expr(struct analyzer *z, enum address_function which, type_oid result, int n,
                           struct expr *const *args);
-/* The text of the key that a tid stands for, or an array of such texts. */
-struct expr *address_key_text(struct analyzer *z, struct expr *address);
 /* Whether e has this type, tid or tid[], or can get it. Other literals are keys. */
 bool is_address(struct analyzer *z, const struct expr *e, type_oid type);
-/* Lets a client give a key for the parameters in `address`, which meets this ctid. */
-void address_may_be_key(struct analyzer *z, const struct expr *ctid, const struct expr *address);
 
 /* Marks the key of a row, if ctid is a tid here. */
 void ctid_mark(const struct analyzer *z, struct expr *key);

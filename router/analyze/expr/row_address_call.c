@@ -59,7 +59,7 @@ static struct resolved try_resolve(struct analyzer *z, const struct call_args *c
     return r;
 }
 
-static bool only_counts(const char *name)
+bool ctid_only_counts(const char *name)
 {
     static const char *const names[] = {"count",       "cardinality", "array_length", "array_lower",
                                         "array_upper", "num_nulls",   "num_nonnulls", "pg_typeof"};
@@ -126,7 +126,7 @@ void ctid_call_begin(struct analyzer *z, const PgQuery__FuncCall *fc, struct cal
                      struct ctid_call *out)
 {
     const struct expr *first = first_marked(z, io);
-    if (first == NULL || only_counts(io->name)) {
+    if (first == NULL || ctid_only_counts(io->name)) {
         return;
     }
     struct resolved with_tids = try_resolve(z, io, true);
@@ -146,11 +146,6 @@ void ctid_call_begin(struct analyzer *z, const PgQuery__FuncCall *fc, struct cal
         if (own.f != NULL && own.result == wanted) {
             *out = (struct ctid_call){.mark = with_tids.result, .type = wanted};
             return;
-        }
-    }
-    for (int i = 0; i < io->n; i++) {
-        if (with_tids.want[i] == TYPE_TID || with_tids.want[i] == TYPE_TID_ARRAY) {
-            address_may_be_key(z, first, io->args[i]);
         }
     }
     *io = copy_of(z, io, true);

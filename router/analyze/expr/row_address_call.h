@@ -10,6 +10,9 @@
 /* Whether a user's routine takes the addresses. If so, they replace the keys in *io. */
 bool ctid_finds_routine(struct analyzer *z, struct call_args *io, struct routine_match *out);
 
+/* Whether the result of this built-in function tells nothing of the values of its arguments. */
+bool ctid_only_counts(const char *name);
+
 /* What is to be done with the result of a built-in function that has been given keys. */
 struct ctid_call {
     type_oid mark;   /* or 0 */

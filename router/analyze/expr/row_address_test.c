@@ -1,19 +1,11 @@
 /* See row_address_test.h. */
 #include "row_address_test.h"
 
-#include "analyze/refusal.h"
 #include "analyze/rel_facts.h"
 #include "any.h"
 #include "record.h"
 #include "row_address.h"
 #include "row_address_version.h"
-
-static struct status *take_addresses(struct analyzer *z, const struct expr *key, type_oid type,
-                                     struct expr **io)
-{
-    address_may_be_key(z, key, *io);
-    return coerce(z, *io, type, -1, CAST_IMPLICIT, io);
-}
 
 static bool is_same_for_all_rows(const struct expr *e)
 {
@@ -102,11 +94,24 @@ static struct status *limit_key(struct analyzer *z, struct expr *key, struct exp
                                     : limit_column(z, key, -1, addresses, io);
 }
 
+/* A test for equality with addresses, after which the session checks a row that has passed it. */
+static struct expr *checked(struct analyzer *z, struct expr *key, struct expr *test)
+{
+    struct expr *found = address_expr(z, ADDRESS_FOUND, TYPE_BOOL, 2, (struct expr *[]){test, key});
+    for (int i = 0; i < test->nargs; i++) {
+        const struct expr *e = test->args[i];
+        if (e->kind == EXPR_CALL && strcmp(e->func->name, "currtid2") == 0) {
+            ctid_append_trust(z, found, TRUST_ANY); /* It asks for the newest version. */
+        }
+    }
+    return found;
+}
+
 /* The condition that a row is at one of the addresses, from the test that compares them. */
 static struct status *find_rows(struct analyzer *z, struct expr *key, struct expr *addresses,
                                 struct expr *test, struct expr **out)
 {
-    *out = address_expr(z, ADDRESS_FOUND, TYPE_BOOL, 2, (struct expr *[]){test, key});
+    *out = checked(z, key, test);
     if (expr_is_volatile(addresses)) {
         return NULL;
     }
@@ -205,25 +210,39 @@ static const char *mirrored(const char *op)
     return NULL;
 }
 
+/* ctid stands for a key that is a string, so an address in such a value would match no row. */
+static struct status *refuse_string(const struct expr *key, const struct expr *other)
+{
+    type_oid type = type_element(other->type) != 0 ? type_element(other->type) : other->type;
+    if (!type_is_string(key->type) || !type_is_string(type) || !is_same_for_all_rows(other)) {
+        return nullptr;
+    }
+    return status_hint(status_sql(INVALID, "42883", "a ctid cannot be compared with a string"),
+                       "Cast the value to tid, or use the primary key.");
+}
+
+static struct expr *negated(struct analyzer *z, struct expr *e)
+{
+    return expr_bool(z->a, EXPR_NOT, 1, (struct expr *[]){e});
+}
+
 static struct status *compare(struct analyzer *z, const char *op, struct expr *key,
                               struct expr *other, int location, struct expr **out)
 {
     struct expr *test = NULL;
-    if (type_is_string(key->type) && type_is_string(other->type) && other->kind == EXPR_PARAM) {
-        /* A driver or a variable may hold the address as a string. */
-        other = address_expr(z, ADDRESS_KEY_TEXT, other->type, 1, &other);
-        return make_op(z, op, ctid_as_key(z, key), other, location, out);
-    }
+    TRY(refuse_string(key, other));
     if (!is_address(z, other, TYPE_TID)) {
         return NULL;
     }
-    TRY(take_addresses(z, key, TYPE_TID, &other));
-    TRY(make_op(z, op, address_expr(z, ADDRESS_PEEK, TYPE_TID, 1, &key), other, location, &test));
+    bool is_unequal = strcmp(op, "<>") == 0;
+    TRY(coerce(z, other, TYPE_TID, -1, CAST_IMPLICIT, &other));
+    TRY(make_op(z, is_unequal ? "=" : op, address_expr(z, ADDRESS_PEEK, TYPE_TID, 1, &key), other,
+                location, &test));
     if (strcmp(op, "=") == 0) {
         return find_rows(z, key, array_of(z, 1, &other), test, out);
     }
-    *out = test;
-    return strcmp(op, "<>") == 0 || expr_is_volatile(other)
+    *out = is_unequal ? negated(z, checked(z, key, test)) : test;
+    return is_unequal || expr_is_volatile(other)
                ? NULL
                : IMPLIED(z, compare_order(z, op, key, other, test, out));
 }
@@ -277,7 +296,6 @@ struct status *ctid_op(struct analyzer *z, const char *op, struct expr *left, st
     if (!takes_address(z, op, left, right)) {
         return NULL;
     }
-    address_may_be_key(z, key, other);
     return make_op(z, op, ctid_as_address(z, left), ctid_as_address(z, right), location, out);
 }
 
@@ -290,21 +308,22 @@ struct status *ctid_any(struct analyzer *z, const char *op, struct expr *left, s
         if (is_ctid ? ctid_have_same_key(z, left, array) : !is_address(z, left, TYPE_TID)) {
             return NULL;
         }
-        address_may_be_key(z, array, left);
         return make_any(z, op, left, ctid_as_address(z, array), is_all, location, out);
     }
-    if (is_ctid && type_is_string(left->type) && array->type == TYPE_TEXT_ARRAY &&
-        array->kind == EXPR_PARAM) { /* as in compare() */
-        return make_any(z, op, ctid_as_key(z, left), address_key_text(z, array), is_all, location,
-                        out);
-    }
+    TRY(is_ctid ? refuse_string(left, array) : nullptr);
     if (!is_ctid || !is_address(z, array, TYPE_TID_ARRAY)) {
         return NULL;
     }
-    TRY(take_addresses(z, left, TYPE_TID_ARRAY, &array));
-    TRY(make_any(z, op, address_expr(z, ADDRESS_PEEK, TYPE_TID, 1, &left), array, is_all, location,
-                 out));
-    return !is_all && strcmp(op, "=") == 0 ? find_rows(z, left, array, *out, out) : NULL;
+    bool is_equal = strcmp(op, "=") == 0, is_unequal = strcmp(op, "<>") == 0;
+    TRY(coerce(z, array, TYPE_TID_ARRAY, -1, CAST_IMPLICIT, &array));
+    TRY(make_any(z, is_unequal ? "=" : op, address_expr(z, ADDRESS_PEEK, TYPE_TID, 1, &left), array,
+                 is_all != is_unequal, location, out));
+    if (is_equal && !is_all) {
+        return find_rows(z, left, array, *out, out);
+    }
+    *out = is_equal || is_unequal ? checked(z, left, *out) : *out;
+    *out = is_unequal ? negated(z, *out) : *out;
+    return NULL;
 }
 
 struct status *ctid_in(struct analyzer *z, int n, struct expr **args, bool negate, int location,
@@ -317,6 +336,7 @@ struct status *ctid_in(struct analyzer *z, int n, struct expr **args, bool negat
         return NULL;
     }
     for (int i = 1; i < n && !has_address; i++) {
+        TRY(refuse_string(args[0], args[i]));
         has_address = is_address(z, args[i], TYPE_TID);
     }
     if (!has_address) {
@@ -329,259 +349,26 @@ struct status *ctid_in(struct analyzer *z, int n, struct expr **args, bool negat
                     out);
 }
 
-/* ---- UPDATE, DELETE and MERGE ---- */
+/* ---- UPDATE and DELETE ---- */
 
-static bool reads(const struct expr *e, const struct rel *table)
-{
-    return expr_uses(e, table->nvars, table->vars);
-}
-
-/* The first call of this function in e or in the tests of its sub-selects; ADDRESS_FUNCTIONS: of any. */
-static struct expr *call_in(const struct query *q, struct expr *e, enum address_function which)
-{
-    enum address_function own = e->kind == EXPR_CALL ? address_function_of(e->func) : which;
-    if (e->kind == EXPR_CALL && own != ADDRESS_FUNCTIONS &&
-        (own == which || which == ADDRESS_FUNCTIONS)) {
-        return e;
-    }
-    struct expr *test = e->kind == EXPR_SUBPLAN ? q->subplans[e->index]->test : NULL;
-    struct expr *found = test != NULL ? call_in(q, test, which) : NULL;
-    for (int i = 0; i < e->nargs && found == NULL; i++) {
-        found = call_in(q, e->args[i], which);
-    }
-    return found;
-}
-
-static bool is_select_of_ctids(const struct query *q, const struct expr *e)
-{
-    return e->kind == EXPR_SUBPLAN && e->nargs == 0 &&
-           (e->subkind == SUBPLAN_SCALAR || e->subkind == SUBPLAN_ARRAY) &&
-           q->vars[q->subplans[e->index]->outs[0]].ctid != 0;
-}
-
-/* ---- addresses as text ---- */
-
-static struct status *refuse_form(void)
-{
-    return ctid_misleads("a write or a lock cannot choose its rows by ctid in this form",
-                         "Write ctid = value::tid, or use the primary key.");
-}
-
-struct printed {
-    bool is_found;
-    bool *is_aggregate; /* by var: an aggregate of addresses as text */
-};
-
-/* Finds an address that becomes a value which is compared without its version, such as a string. */
 // NOLINTNEXTLINE(misc-no-recursion): expressions are a tree
-static void find_printed(void *ctx, const struct expr *e)
+static bool has_select_of_addresses(const struct query *q, const struct expr *e, bool is_address)
 {
-    struct printed *x = ctx;
-    bool takes_address =
-        e->type == TYPE_TID || e->type == TYPE_TID_ARRAY ||
-        (e->kind == EXPR_CALL && address_function_of(e->func) != ADDRESS_FUNCTIONS);
-    bool keeps_address = takes_address || e->type == TYPE_BOOL || e->type == TYPE_RECORD;
-    x->is_found |= e->kind == EXPR_COLUMN && x->is_aggregate[e->index];
-    for (int i = 0; i < e->nargs; i++) {
-        const struct expr *arg = e->args[i];
-        x->is_found |=
-            !keeps_address && arg->kind == EXPR_CALL && arg->func == address_function(ADDRESS_GIVE);
-        if (!takes_address || arg->kind != EXPR_COLUMN) {
-            find_printed(x, arg);
-        }
+    bool has = e->kind == EXPR_SUBPLAN && e->nargs == 0 &&
+               (e->subkind == SUBPLAN_SCALAR || e->subkind == SUBPLAN_ARRAY) &&
+               (is_address || q->vars[q->subplans[e->index]->outs[0]].ctid != 0);
+    is_address |= e->kind == EXPR_CALL && e->func == address_function(ADDRESS_FOUND);
+    for (int i = 0; i < e->nargs && !has; i++) {
+        has = has_select_of_addresses(q, e->args[i], is_address);
     }
+    return has;
 }
 
-// NOLINTNEXTLINE(misc-no-recursion): rels are a tree
-static struct status *find_printed_in(const struct rel *r, struct printed *x)
+struct rel *ctid_rows_to_test(struct analyzer *z, struct rel *rows, const struct expr *cond)
 {
-    if (r == nullptr) {
-        return nullptr;
-    }
-    TRY(analyze_stack_check());
-    TRY(find_printed_in(r->left, x));
-    TRY(find_printed_in(r->right, x));
-    /* min(ctid::text)::tid is the usual way to delete duplicates. */
-    struct rel rest = *r;
-    rest.naggs = 0;
-    for (int i = 0; i < r->naggs; i++) {
-        struct rel call = {.naggs = 1, .aggs = &r->aggs[i]};
-        struct printed own = {.is_aggregate = x->is_aggregate};
-        rel_exprs(&call, find_printed, &own);
-        x->is_aggregate[r->vars[r->nvars - r->naggs + i]] = own.is_found;
-    }
-    rel_exprs(&rest, find_printed, x);
-    return nullptr;
-}
-
-/* Only the results of the statement may print an address. Anywhere else, that could choose its rows. */
-static struct status *refuse_printed(struct analyzer *z, const struct rel *table, struct expr *cond)
-{
-    const struct query *q = z->q;
-    struct printed x = {.is_aggregate = ARENA_ARRAY(z->a, bool, q->nvars + 1)};
-    for (int i = 0; i < q->nctes; i++) {
-        TRY(q->ctes[i]->dml == nullptr ? find_printed_in(q->ctes[i]->rel, &x) : nullptr);
-    }
-    for (int i = 0; i < q->nsubplans; i++) {
-        TRY(find_printed_in(q->subplans[i]->rel, &x));
-    }
-    while (table->above != nullptr) {
-        table = table->above;
-    }
-    /* The results of a locking query lie above its conditions. */
-    while (cond == nullptr && table->right == nullptr && table->left != nullptr &&
-           table->kind != REL_FILTER) {
-        table = table->left;
-    }
-    TRY(find_printed_in(table, &x));
-    if (cond != nullptr) {
-        find_printed(&x, cond);
-    }
-    return x.is_found ? refuse_form() : nullptr;
-}
-
-/* ---- versions ---- */
-
-/* The table whose xmin e is, perhaps under casts; or NULL. */
-static const struct rel *table_of_xmin(const struct query *q, const struct expr *e)
-{
-    while (e->kind == EXPR_CALL && e->func->is_cast) {
-        e = e->args[0];
-    }
-    const struct rel *table = e->kind == EXPR_COLUMN ? q->vars[e->index].table : nullptr;
-    bool is_xmin = table != nullptr && table->table != nullptr &&
-                   version_var(table->col_vars, table->table) == e->index;
-    return is_xmin ? table : nullptr;
-}
-
-/* Whether e->args[at] is the target's xmin, and the others are not simply the present one. */
-static bool has_xmin_at(const struct query *q, const struct rel *target, const struct expr *e,
-                        int at)
-{
-    for (int i = 0; i < e->nargs; i++) {
-        const struct rel *table = table_of_xmin(q, e->args[i]);
-        if (i == at ? table != target : table != nullptr || reads(e->args[i], target)) {
-            return false;
-        }
-    }
-    return true;
-}
-
-/* A value that comes from the xmin of another row source may be the present one, by whatever way. */
-static bool reads_other_xmin(const struct query *q, const struct rel *target)
-{
-    bool does = false;
-    for (int i = 0; i < q->nvars && !does; i++) {
-        const struct rel *table = q->vars[i].table;
-        does = table != nullptr && table != target && table->table != nullptr &&
-               q->vars[i].reads > 0 && version_var(table->col_vars, table->table) == i;
-    }
-    return does;
-}
-
-/* Whether the condition holds only for given versions of the target's rows. */
-// NOLINTNEXTLINE(misc-no-recursion): expressions are a tree
-static bool pins_version(const struct query *q, const struct rel *target, const struct expr *e)
-{
-    for (int i = 0; e->kind == EXPR_AND && i < e->nargs; i++) {
-        if (pins_version(q, target, e->args[i])) {
-            return true;
-        }
-    }
-    bool is_equality =
-        e->kind == EXPR_IN || ((e->kind == EXPR_CALL || e->kind == EXPR_ANY_ARRAY) &&
-                               e->func->op != nullptr && strcmp(e->func->op, "=") == 0);
-    return is_equality && !e->negate &&
-           (has_xmin_at(q, target, e, 0) ||
-            (e->kind == EXPR_CALL && has_xmin_at(q, target, e, 1))) &&
-           !reads_other_xmin(q, target);
-}
-
-struct change_terms {
-    struct analyzer *z;
-    const struct rel *target;
-    bool is_pinned;
-    bool
-        has_own_ctids; /* One compares the target with ctids that a sub-select computes beforehand. */
-};
-
-static void add_versions(struct change_terms *t, struct expr *e)
-{
-    if (e->kind == EXPR_CALL && e->func == address_function(ADDRESS_FOUND) && e->nargs == 2 &&
-        reads(e->args[1], t->target)) {
-        if (t->is_pinned) {
-            ctid_waive_version(t->z, e);
-        } else {
-            ctid_append_version_of_target(t->z, e->args[1], e);
-        }
-    }
-    const struct subplan *sp = e->kind == EXPR_SUBPLAN ? t->z->q->subplans[e->index] : nullptr;
-    if (t->is_pinned && sp != nullptr && sp->test != nullptr && sp->nlhs == 1 &&
-        reads(e->args[0], t->target)) {
-        struct expr *found = call_in(t->z->q, sp->test, ADDRESS_FOUND);
-        if (found != nullptr && found->nargs == 2) {
-            ctid_waive_version(t->z, found);
-        }
-    }
-    for (int i = 0; i < e->nargs; i++) {
-        add_versions(t, e->args[i]);
-    }
-}
-
-static struct status *look_at_terms(struct change_terms *t, struct expr *e)
-{
-    const struct query *q = t->z->q;
-    for (int i = 0; e != NULL && e->kind == EXPR_AND && i < e->nargs; i++) {
-        TRY(look_at_terms(t, e->args[i]));
-    }
-    if (e == NULL || e->kind == EXPR_AND || !reads(e, t->target)) {
-        return NULL;
-    }
-    const struct expr *given = call_in(q, e, ADDRESS_GIVE); /* a cast, for example to text */
-    if (given != NULL && reads(given, t->target) && call_in(q, e, ADDRESS_FOUND) == NULL) {
-        return refuse_form();
-    }
-    for (int i = 0; i < e->nargs; i++) {
-        t->has_own_ctids |= is_select_of_ctids(q, e->args[i]);
-    }
-    add_versions(t, e);
-    return NULL;
-}
-
-struct status *ctid_guard_change(struct analyzer *z, const struct rel *target, struct expr *cond,
-                                 struct rel **io_rows)
-{
-    z->q->changes_rows = true;
-    if (target == nullptr || target->kind != REL_TABLE) {
-        return nullptr;
-    }
-    struct change_terms t = {
-        .z = z, .target = target, .is_pinned = cond != nullptr && pins_version(z->q, target, cond)};
-    TRY(refuse_use(z->env, refuse_printed(z, target, cond)));
-    TRY(look_at_terms(&t, cond));
     /* A row of a single table that has changed is tested again, and would still have its ctid. In a
      * join it makes the statement start again, with the sub-select (plan/row_locks.h). */
-    if (t.has_own_ctids && !z->q->has_locks && io_rows != NULL && *io_rows == target) {
-        *io_rows = rel_join(z->q, JOIN_INNER, *io_rows, rel_new(z->q, REL_ONE, NULL));
-    }
-    return NULL;
-}
-
-struct status *ctid_guard_lock(struct analyzer *z, const struct rel *table)
-{
-    struct change_terms t = {.z = z, .target = table};
-    TRY(refuse_use(z->env, refuse_printed(z, table, nullptr)));
-    for (const struct rel *r = table->above; r != NULL; r = r->above) {
-        /* The condition of an outer join removes no row that can be locked. */
-        bool is_filter = r->kind == REL_FILTER || (r->kind == REL_JOIN && r->join == JOIN_INNER);
-        for (int i = 0; is_filter && i < r->nconds; i++) {
-            t.is_pinned |= pins_version(z->q, table, r->conds[i]);
-        }
-    }
-    for (const struct rel *r = table->above; r != NULL; r = r->above) {
-        for (int i = 0; (r->kind == REL_FILTER || r->kind == REL_JOIN) && i < r->nconds; i++) {
-            TRY(look_at_terms(&t, r->conds[i]));
-        }
-    }
-    return NULL;
+    bool needs_join = rows->kind == REL_TABLE && cond != nullptr && !z->q->has_locks &&
+                      has_select_of_addresses(z->q, cond, false);
+    return needs_join ? rel_join(z->q, JOIN_INNER, rows, rel_new(z->q, REL_ONE, NULL)) : rows;
 }

@@ -16,14 +16,9 @@ struct status *ctid_any(struct analyzer *z, const char *op, struct expr *left, s
 struct status *ctid_in(struct analyzer *z, int n, struct expr **args, bool negate, int location,
                        struct expr **out) STATUS_MUST_CHECK;
 
-/* In PostgreSQL an update gives a row a new ctid, and so takes it out of a write by the old one. This
- * looks at a condition of a write, which may be NULL, and lets the session compare the row's version. *io_rows
- * are the rows that a WHERE is to filter; it is NULL for other conditions. */
-struct status *ctid_guard_change(struct analyzer *z, const struct rel *target, struct expr *cond,
-                                 struct rel **io_rows) STATUS_MUST_CHECK;
-
-/* The same for the filters above a table whose rows a query locks. */
-struct status *ctid_guard_lock(struct analyzer *z, const struct rel *table) STATUS_MUST_CHECK;
+/* The rows that this WHERE of an UPDATE or DELETE, which may be NULL, is to filter. In PostgreSQL a row that is
+ * updated while the statement waits for it no longer has the ctid that a sub-select has read. */
+struct rel *ctid_rows_to_test(struct analyzer *z, struct rel *rows, const struct expr *cond);
 
 /* Whether the condition looks for addresses whose keys the session may not know. */
 bool ctid_may_scan(const struct expr *cond);

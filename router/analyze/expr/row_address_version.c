@@ -12,6 +12,13 @@ static int first_column(const struct expr *key)
     return key->kind == EXPR_COLUMN ? key->index : -1;
 }
 
+struct rel *ctid_table(const struct query *q, const struct expr *key)
+{
+    int var = first_column(key);
+    struct rel *table = var >= 0 ? q->vars[var].table : nullptr;
+    return table != nullptr && table->table != nullptr ? table : nullptr;
+}
+
 /* Unlike query_column(), it needs no privilege. The client never sees the value. */
 static struct expr *column_of(struct analyzer *z, int version)
 {
@@ -124,9 +131,8 @@ void ctid_append_version_of_result(struct analyzer *z, struct rel *rel, int var,
 
 void ctid_append_version_of_target(struct analyzer *z, const struct expr *key, struct expr *call)
 {
-    int var = first_column(key);
-    struct rel *table = var >= 0 ? z->q->vars[var].table : nullptr;
-    if (table == nullptr || table->table == nullptr) {
+    struct rel *table = ctid_table(z->q, key);
+    if (table == nullptr) {
         return;
     }
     for (const struct rel *r = table->above; r != nullptr; r = r->above) {
@@ -142,7 +148,20 @@ void ctid_append_version_of_target(struct analyzer *z, const struct expr *key, s
     append(z, call, table->table->id, version);
 }
 
-void ctid_waive_version(struct analyzer *z, struct expr *call)
+void ctid_append_version_of_input(struct analyzer *z, struct rel *r, const struct expr *key,
+                                  struct expr *call)
 {
-    call_append(z, call, expr_const(z->a, TYPE_BOOL, datum_bool(true)));
+    uint32_t table = 0;
+    int var = first_column(key);
+    struct rel *from = r->kind == REL_FILTER || r->kind == REL_JOIN ? r : r->left;
+    int version =
+        from != nullptr && rel_has_var(from, var) ? carry_version(z, from, var, &table) : -1;
+    if (version >= 0) {
+        append(z, call, table, version);
+    }
+}
+
+void ctid_append_trust(struct analyzer *z, struct expr *call, enum address_trust trust)
+{
+    call_append(z, call, expr_const(z->a, TYPE_INT4, datum_int(trust)));
 }

@@ -1,10 +1,13 @@
-/* In PostgreSQL an update changes a row's ctid, so a write by an old one finds no row. Here the address stays.
- * So a statement that returns an address also tells the session the version of its row, and a write compares
- * the two (session/functions/row_addresses.h). */
+/* A statement that returns an address also tells the session the version of its row, and one that finds a row
+ * by its address has the session compare the two (row_address_guard.h). */
 #ifndef ROUTER_ANALYZE_ROW_ADDRESS_VERSION_H
 #define ROUTER_ANALYZE_ROW_ADDRESS_VERSION_H
 
 #include "analyze/analyze.h"
+#include "row_address.h"
+
+/* The table whose columns this key consists of, or NULL. */
+struct rel *ctid_table(const struct query *q, const struct expr *key);
 
 /* The var of xmin, which is made at its first use. The caller adds it to the rels. */
 int table_version_var(struct analyzer *z, struct rel *table);
@@ -14,8 +17,11 @@ int table_version_var(struct analyzer *z, struct rel *table);
 void ctid_append_version_of_result(struct analyzer *z, struct rel *rel, int var, struct expr *call);
 /* `key` is the ctid of a table that the statement writes. */
 void ctid_append_version_of_target(struct analyzer *z, const struct expr *key, struct expr *call);
+/* `key` is a ctid in an expression of r. */
+void ctid_append_version_of_input(struct analyzer *z, struct rel *r, const struct expr *key,
+                                  struct expr *call);
 
-/* Tells a call of ADDRESS_FOUND by a third argument that the statement compares the xmin of its row. */
-void ctid_waive_version(struct analyzer *z, struct expr *call);
+/* The third argument of ADDRESS_FOUND. */
+void ctid_append_trust(struct analyzer *z, struct expr *call, enum address_trust trust);
 
 #endif

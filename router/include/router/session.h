@@ -192,10 +192,6 @@ struct status *session_describe(struct fiber *f, struct session *s, struct prepa
 struct prepared *session_prepared(struct session *s,
                                   struct slice name); /* NULL: 26000 is for the caller */
 int prepared_params(const struct prepared *p, const type_oid **out);
-/* type_input() for one of its parameters. One that is compared with ctid also takes the row's key. */
-struct status *prepared_param_input(struct session *s, const struct prepared *p, struct arena *a,
-                                    type_oid type, struct slice text,
-                                    struct datum *out) STATUS_MUST_CHECK;
 /* The type of a parameter for Describe, which may be a domain. */
 type_oid prepared_param_described(const struct prepared *p, int index);
 /* NULL in *out: it gives no rows. */

@@ -4,7 +4,6 @@
 #include "base/mem.h"
 #include "base/scoped.h"
 #include "base/turn.h"
-#include "plan/pnode.h"
 #include "sql/array.h"
 #include "sql/codec.h"
 #include "sql/composite.h"
@@ -29,6 +28,9 @@ struct key {
 
 struct row_version {
     uint32_t table, version;
+    uint64_t since; /* the statement that first gave out the address for this version */
+    bool
+        is_settled; /* The client has written or locked this version, so it means no earlier one. */
     bool has_two; /* The session has given out the address for an earlier version too. */
 };
 
@@ -37,7 +39,7 @@ struct book_entry {
     uint64_t number;
     uint64_t check; /* more bits of the hash, which tell two keys of one address apart */
     bool is_ambiguous;
-    uint64_t computed_by; /* the last write or locking query that has computed it for itself */
+    uint64_t computed_by; /* the last statement that has computed it for itself */
     struct row_version rows[TABLES_OF_AN_ADDRESS]; /* as they were given out, the latest first */
     struct key key;
     uint8_t bytes[]; /* of key.value */
@@ -220,28 +222,15 @@ static struct status *refuse_ambiguous(const struct book_entry *e)
 
 /* ---- rows that have changed ---- */
 
-/* NULL outside a statement. */
-static const struct query *running_query(const struct session *s)
+static uint64_t own_statement(const struct session *s)
 {
-    const struct attempt *a = s->attempt;
-    const struct plan *p = a != NULL ? a->running : NULL;
-    if (p == NULL && a != NULL && a->plan != NULL) { /* a later fetch of a cursor */
-        p = *a->plan;
-    }
-    return p != NULL ? p->q : NULL;
-}
-
-/* 1 + the serial of the running statement if its rows need the check, or else 0. */
-static uint64_t this_write(const struct session *s)
-{
-    const struct query *q = running_query(s);
-    return q != NULL && (q->changes_rows || q->has_locks) ? s->attempt->start.point.serial + 1 : 0;
+    return s->attempt != NULL ? s->attempt->start.point.serial + 1 : 0;
 }
 
 /* Without a table, the version is unknown, and so is which table's row the address now stands for. */
 static void note_version(struct session *s, struct book_entry *e, struct row_version row)
 {
-    e->computed_by = row.table == 0 ? this_write(s) : e->computed_by;
+    e->computed_by = own_statement(s);
     if (s->replay.is_running) { /* The client has what the first run has read. */
         return;
     }
@@ -254,11 +243,9 @@ static void note_version(struct session *s, struct book_entry *e, struct row_ver
         at++;
     }
     const struct row_version *was = &e->rows[at];
-    const struct query *q = running_query(s);
-    /* RETURNING hands the new version to its writer, and postgres_fdw locks the rows it writes. */
-    bool is_taken = q != NULL && (q->dml != NULL || q->has_locks);
-    row.has_two =
-        !is_taken && was->table == row.table && (was->has_two || was->version != row.version);
+    bool is_same = was->table == row.table && was->version == row.version;
+    row.has_two = !row.is_settled && was->table == row.table && (was->has_two || !is_same);
+    row.since = is_same ? was->since : e->computed_by;
     memmove(e->rows + 1, e->rows, at * sizeof(*e->rows));
     e->rows[0] = row;
 }
@@ -286,18 +273,23 @@ static struct status *refuse_changed(uint64_t number, const char *what, const ch
 
 /* For a row that a statement has found by its address. The book does not follow rollbacks or other sessions, so it can
  * only allow the statement, and never tell that the row is not meant. */
-static struct status *need_unchanged(struct session *s, uint64_t number, struct row_version row)
+static struct status *need_unchanged(struct session *s, uint64_t number, enum address_trust trust,
+                                     struct row_version row)
 {
-    uint64_t write = this_write(s);
+    uint64_t own = trust == TRUST_OWN ? own_statement(s) : 0;
     struct book_entry *e = look_up(s->addresses, number);
-    if (write == 0 || book_of(s)->overflowed_by == write ||
-        (e != NULL && e->computed_by == write)) {
+    if (trust == TRUST_ANY ||
+        (own != 0 && (book_of(s)->overflowed_by == own || (e != NULL && e->computed_by == own)))) {
         return NULL;
     }
     for (size_t i = 0; e != NULL && row.table != 0 && i < TABLES_OF_AN_ADDRESS; i++) {
         struct row_version *given = &e->rows[i];
         if (given->table == row.table && given->version == row.version && !given->has_two) {
-            return NULL;
+            if (given->since !=
+                own_statement(s)) { /* The given address is older than the statement. */
+                return NULL;
+            }
+            break;
         }
         if (given->table == row.table) {
             *given = (struct row_version){};
@@ -385,13 +377,7 @@ static struct status *address_of(struct session *s, enum address_function which,
     TRY(number_of_key(a, key, &number, &check));
     *out = tid_of(a, number);
     if (which == ADDRESS_GIVE) {
-        bool is_known =
-            is_hash(number) || is_edge_of_block(number) || row.table != 0 || this_write(s) != 0;
-        struct book_entry *e =
-            is_known ? remember(s, number, check, key) : look_up(s->addresses, number);
-        if (e != NULL) {
-            note_version(s, e, row);
-        }
+        note_version(s, remember(s, number, check, key), row);
         if (is_hash(number)) {
             note_page(s, number);
         }
@@ -422,44 +408,6 @@ static struct status *addresses_of(struct session *s, struct key keys, struct ar
     }
     *out = array_build_shape(a, TYPE_TID, v, &shape);
     return NULL;
-}
-
-type_oid address_param_key(const struct prepared *p, type_oid type)
-{
-    type_oid key = p != NULL && p->plan != NULL ? p->plan->q->ctid_key_type : 0;
-    if (key == 0 || key == TYPE_RECORD) {
-        return 0;
-    }
-    if (type == TYPE_TID_ARRAY) {
-        return type_element(key) == 0 ? type_array(key) : 0;
-    }
-    return type == TYPE_TID ? key : 0;
-}
-
-struct status *address_param_of_key(struct session *s, const struct prepared *p, type_oid type,
-                                    struct arena *a, struct datum *io)
-{
-    int n = 1;
-    bool is_array = type == TYPE_TID_ARRAY && !io->is_null;
-    struct datum *keys = is_array ? array_elements(a, io, &n) : io;
-    for (int i = 0; i < n; i++) {
-        struct key key = {p->plan->q->ctid_key_type, keys[i]};
-        TRY(address_of(s, ADDRESS_GIVE, key, (struct row_version){}, a, &keys[i]));
-    }
-    *io = is_array ? array_build(a, TYPE_TID, keys, n) : *io;
-    return NULL;
-}
-
-struct status *prepared_param_input(struct session *s, const struct prepared *p, struct arena *a,
-                                    type_oid type, struct slice text, struct datum *out)
-{
-    struct status *st = type_input(a, session_io(s), type, -1, text, out);
-    type_oid key = st != NULL ? address_param_key(p, type) : 0;
-    if (key == 0 || status_consume(type_input(a, session_io(s), key, -1, text, out))) {
-        return st;
-    }
-    status_free(st);
-    return address_param_of_key(s, p, type, a, out);
 }
 
 /* ---- from addresses to keys ---- */
@@ -560,52 +508,6 @@ static struct status *keys_at(struct session *s, const struct datum *addresses,
     return NULL;
 }
 
-static struct status *key_text_at(struct session *s, struct key given, struct arena *a,
-                                  struct datum *out)
-{
-    struct datum tid = given.value;
-    *out = given.value;
-    if (given.value.is_null) {
-        return NULL;
-    }
-    if (given.type != TYPE_TID &&
-        (status_consume(type_input(a, NULL, TYPE_TID, -1, datum_slice(&given.value), &tid)) ||
-         !is_hash(number_of(&tid)))) {
-        return NULL;
-    }
-    uint64_t number = number_of(&tid);
-    struct key key = {TYPE_INT8, datum_int(integer_at(number))};
-    if (number >= FIRST_HASH) {
-        const struct book_entry *e = look_up(s->addresses, number);
-        if (e == NULL) {
-            return unknown_address(number);
-        }
-        TRY(refuse_ambiguous(e));
-        key = (struct key){e->key.type, datum_copy(a, e->key.type, &e->key.value)};
-    }
-    SCOPED_BUF(text);
-    type_output(session_io(s), key.type, &key.value, &text);
-    *out = datum_bytes(arena_copy(a, buf_slice(&text)));
-    return NULL;
-}
-
-static struct status *key_texts_at(struct session *s, struct key given, struct arena *a,
-                                   struct datum *out)
-{
-    if (type_element(given.type) == 0 || given.value.is_null) {
-        return key_text_at(s, given, a, out);
-    }
-    int n = 0;
-    struct array_shape shape;
-    array_shape(&given.value, &shape);
-    struct datum *v = array_elements(a, &given.value, &n);
-    for (int i = 0; i < n; i++) {
-        TRY(key_text_at(s, (struct key){type_element(given.type), v[i]}, a, &v[i]));
-    }
-    *out = array_build_shape(a, TYPE_TEXT, v, &shape);
-    return NULL;
-}
-
 /* ---- ranges ---- */
 
 struct integers {
@@ -694,12 +596,13 @@ static struct status *call_on_list(struct session *s, enum address_function whic
     return keys_at(s, args, (struct wanted_part){TYPE_RECORD, -1, &form}, a, out);
 }
 
-/* The optional last two arguments. */
+/* The optional last arguments. */
 static struct row_version version_at(const struct datum *args, int nargs, int i)
 {
     return i < nargs && !args[i + 1].is_null
                ? (struct row_version){.table = (uint32_t)args[i].i,
-                                      .version = (uint32_t)args[i + 1].i}
+                                      .version = (uint32_t)args[i + 1].i,
+                                      .is_settled = i + 2 < nargs}
                : (struct row_version){};
 }
 
@@ -711,8 +614,8 @@ struct status *address_call(struct session *s, enum address_function which,
         if (!args[0].is_null && args[0].i != 0) {
             TRY(address_of(s, ADDRESS_FOUND, argument(args, nargs, 1), (struct row_version){}, a,
                            out));
-            bool is_waived = nargs == 3; /* See ctid_waive_version(). */
-            TRY(is_waived ? NULL : need_unchanged(s, number_of(out), version_at(args, nargs, 2)));
+            enum address_trust trust = nargs > 2 ? (enum address_trust)args[2].i : TRUST_UNCHANGED;
+            TRY(need_unchanged(s, number_of(out), trust, version_at(args, nargs, 3)));
         }
         *out = args[0];
         return NULL;
@@ -725,8 +628,6 @@ struct status *address_call(struct session *s, enum address_function which,
     case ADDRESS_KEYS:
     case ADDRESS_ROWS:
         return call_on_list(s, which, args, nargs, a, out);
-    case ADDRESS_KEY_TEXT:
-        return key_texts_at(s, argument(args, nargs, 0), a, out);
     case ADDRESS_GIVE_ALL:
         return addresses_of(s, argument(args, nargs, 0), a, out);
     case ADDRESS_GIVE:

@@ -13,8 +13,8 @@
  * two keys is refused.
  *
  * Three uses rest on PostgreSQL's physical addresses. A range that ends at a block, and an address that
- * is taken apart into block and offset, are refused. A write by an address is refused unless
- * its row is known to be unchanged: by the version in the book, or by a comparison of xmin.
+ * is taken apart into block and offset, are refused. A statement that finds a row by its address
+ * is refused unless the row is known to be unchanged: by the version in the book, or by a comparison of xmin.
  */
 #ifndef ROUTER_SESSION_ROW_ADDRESSES_H
 #define ROUTER_SESSION_ROW_ADDRESSES_H
@@ -26,12 +26,6 @@
 struct status *address_call(struct session *s, enum address_function which,
                             const struct datum *args, int nargs, struct arena *a,
                             struct datum *out) STATUS_MUST_CHECK;
-
-/* The type of key that may be given for a parameter of this type; 0 if there is none. */
-type_oid address_param_key(const struct prepared *p, type_oid type);
-/* Replaces such a key, or array of keys, by a value of the parameter's type. */
-struct status *address_param_of_key(struct session *s, const struct prepared *p, type_oid type,
-                                    struct arena *a, struct datum *io) STATUS_MUST_CHECK;
 
 void address_book_free(struct address_book *book);
 

@@ -10,7 +10,6 @@ import psycopg2
 from cluster import Cluster, query
 from postgres import Postgres
 from server import Failed, await_that, expect, run_cases
-from wire import Wire, row
 
 # The definition of the key, and its values in three rows.
 KEYS = {"small": ("k int2 PRIMARY KEY", ["-32768", "0", "32767"]),
@@ -41,7 +40,7 @@ SELECT lag(ctid, 1, '(0,0)') OVER (), first_value(ctid) OVER (), ARRAY[ctid], AR
 SELECT CASE WHEN n = 0 THEN ctid END, coalesce(ctid, NULL), greatest(ctid, ctid), nullif(ctid, '(0,0)') FROM t WHERE n < 0
 SELECT n FROM t WHERE ctid = coalesce((SELECT ctid FROM t WHERE n = 7), (SELECT ctid FROM t WHERE n = 1))
 SELECT count(*) FROM t WHERE ctid > coalesce((SELECT max(ctid) FROM t WHERE n < 0), '(0,0)')
-SELECT n, ctid IS DISTINCT FROM '(0,0)', ctid IS NOT DISTINCT FROM ctid::text::tid FROM t
+SELECT n, ctid <> '(0,0)', ctid IS NOT DISTINCT FROM ctid::text::tid FROM t
 SELECT ctid FROM t WHERE n < 0 UNION SELECT ctid FROM t WHERE n < 0
 SELECT ctid FROM t WHERE n < 0 UNION ALL SELECT ctid FROM other WHERE false UNION ALL SELECT '(7,7)'
 SELECT n FROM t WHERE ctid IN (SELECT ctid FROM t EXCEPT SELECT ctid FROM t WHERE n = 1)
@@ -54,14 +53,14 @@ SELECT n FROM t WHERE ctid = ANY ((SELECT array_agg(ctid) FROM t WHERE n < 2)::t
 SELECT n FROM t WHERE ctid::text::tid = ANY (ARRAY(SELECT ctid FROM t WHERE n = 1))
 SELECT n FROM t WHERE ctid = (SELECT (array_agg(DISTINCT ctid ORDER BY ctid))[1] FROM t WHERE n = 1)
 SELECT n FROM t WHERE ARRAY[ctid] @> ARRAY[ctid::text::tid] AND array_position(ARRAY[ctid], ctid) = 1
-SELECT n FROM t WHERE ctid || '!' = concat(ctid::text, '!') AND format('%s', ctid) = to_jsonb(ctid) #>> '{}'
+SELECT n FROM t WHERE ctid || ctid::text = concat(ctid::text, ctid) AND to_jsonb(ctid) = to_jsonb(ctid::text)
 SELECT n FROM t WHERE quote_literal(ctid) = quote_literal(ctid::text) AND tideq(ctid, ctid) AND shown(ctid) = ctid::text
-SELECT n FROM (SELECT ctid, n FROM t) x WHERE row_to_json(x) ->> 'ctid' = ctid::text
+SELECT n, json_typeof(row_to_json(x) -> 'ctid') FROM (SELECT ctid, n FROM t) x
 SELECT json_agg(DISTINCT ctid ORDER BY ctid) ->> 0 = min(ctid)::text FROM t
 SELECT count(*) < 9 FROM t, other WHERE t.ctid = other.ctid
 SELECT t.n, t.ctid > '(0,0)', t.ctid = ANY ('{"(0,0)",NULL}') FROM other LEFT JOIN t ON false
 CREATE VIEW v AS SELECT ctid::tid AS c, n FROM t; SELECT pg_typeof(c), t.n FROM v JOIN t ON t.ctid = c AND t.n = v.n
-DROP VIEW v; CREATE TABLE held AS SELECT array_agg(ctid) AS c FROM t WHERE n > 0; SELECT n FROM t, held WHERE t.ctid = ANY (c)
+DROP VIEW v; CREATE TABLE held AS SELECT array_agg(ctid) AS c FROM t WHERE n > 0; SELECT cardinality(c) FROM held
 DROP TABLE held; DELETE FROM t WHERE ctid = ANY (ARRAY(SELECT ctid FROM t ORDER BY n LIMIT 1)) RETURNING n
 UPDATE t SET n = 5 WHERE ctid = (SELECT max(ctid) FROM t WHERE n = 2) RETURNING n
 """.strip().splitlines()
@@ -188,7 +187,7 @@ def read_by_key(c):
             query(conn, "ROLLBACK")
             read = keys_read(conn, sql)
             expect(read <= (200 if "ORDER BY" not in test or not LARGE[key] else 400), f"{key}: {test[:70]} reads {read} rows")
-        same(query(c.connect(), "SELECT count(*) FROM large WHERE ctid IN (SELECT c FROM batch)"), [(40,)])
+        same(query(c.connect(), f"SELECT count(*) FROM large WHERE ctid IN (SELECT c FROM batch) {guard}"), [(40,)])
 
 
 def ranges_of_blocks_fail(c):
@@ -217,8 +216,7 @@ def parts_of_addresses_fail(c):
                    CREATE VIEW blocks AS SELECT (ctid::tid::text::point)[0] AS b FROM split;
                    CREATE FUNCTION inlined(t tid) RETURNS float8 LANGUAGE sql IMMUTABLE AS 'SELECT (t::text::point)[0]';
                    CREATE FUNCTION assigned(t tid) RETURNS float8 LANGUAGE plpgsql IMMUTABLE
-                       AS 'DECLARE p point := t; BEGIN RETURN p[0]; END';
-                   CREATE FUNCTION key_of(t tid) RETURNS int8 LANGUAGE plpgsql AS 'DECLARE k int8 := t; BEGIN RETURN k; END'""")
+                       AS 'DECLARE p point := t; BEGIN RETURN p[0]; END'""")
     # Stored tids can still be taken apart in the expressions of a table.
     for sql in ("CREATE TABLE stored_parts (t tid, b float8 GENERATED ALWAYS AS (inlined(t)) STORED CHECK (b = (t::text::point)[0]))",
                 "CREATE UNIQUE INDEX ON stored_parts (((t::text::point)[1]), inlined(t), assigned(t)) WHERE t::text LIKE '(1%'",
@@ -233,8 +231,8 @@ def parts_of_addresses_fail(c):
             "inlined(ctid) = 76", "assigned(ctid) = 76", "76 IN (TABLE blocks)",
             "k IN (SELECT k FROM (SELECT k, ctid::tid AS c FROM split) x WHERE (c::text::point)[0] = 76)",
             "76 IN (SELECT (ctid::text::point)[0] FROM split GROUP BY ctid::text)"]
-    quiet = ["ctid::text::tid = ctid", "ctid::text <> ''", "left(md5(ctid::text), 1) <> ''", "(own::text::point)[0] = 1",
-             "key_of(ctid) = k", "('(1,2)'::tid::text::point)[0] = 1"]
+    quiet = ["ctid::text::tid = ctid", "length(ctid::text) > 0", "length(left(md5(ctid::text), 1)) = 1", "(own::text::point)[0] = 1",
+             "('(1,2)'::tid::text::point)[0] = 1"]
     for test in loud:
         refused(conn, f"SELECT count(*) FROM split WHERE {test}", "0A000")
     for test in quiet:
@@ -268,11 +266,14 @@ def changed_rows(c):
     writes = ("UPDATE edited SET n = 9 WHERE ctid = %s", "SELECT n FROM edited WHERE ctid = %s ORDER BY n LIMIT 1 FOR UPDATE",
               "DELETE FROM edited WHERE ctid IN (%s, '(0,0)') AND id = 1", merge,
               "SELECT n FROM edited JOIN (VALUES (%s::tid), ('(0,0)')) s (c) ON edited.ctid = c FOR UPDATE OF edited",
-              "DELETE FROM edited USING (VALUES (%s::tid), ('(0,0)')) s (c) WHERE edited.ctid = c")
+              "DELETE FROM edited USING (VALUES (%s::tid), ('(0,0)')) s (c) WHERE edited.ctid = c",
+              "SELECT ctid FROM edited WHERE id = 0 UNION SELECT NULL FROM edited WHERE ctid = %s",
+              "SELECT count(*) FROM (SELECT ctid AS c FROM edited LIMIT 1) k WHERE c = %s", "SELECT ctid <> %s FROM edited",
+              "SELECT EXISTS (SELECT FROM edited WHERE ctid NOT IN (%s, '(0,0)'))")
     reads = ("SELECT ctid FROM edited", "SELECT k.ctid FROM (SELECT ctid, id FROM edited) k JOIN token ON name = 'a' ORDER BY id LIMIT 1",
              "WITH k AS (SELECT ctid, id FROM edited LIMIT 1) SELECT ctid FROM k",
              "WITH j AS MATERIALIZED (SELECT id, ctid FROM edited), k AS (TABLE j) SELECT ctid, ctid FROM k ORDER BY id",
-             "SELECT (SELECT ctid FROM edited WHERE id = 1)", "UPDATE edited SET n = n RETURNING ctid",
+             "SELECT (SELECT ctid FROM edited WHERE id = 1)", "SELECT ctid::text FROM edited", "UPDATE edited SET n = n RETURNING ctid",
              "INSERT INTO edited VALUES (1, 1) ON CONFLICT (id) DO UPDATE SET n = 1 RETURNING ctid")
     for key in "PRIMARY KEY (id)", "UNIQUE (id)", "PRIMARY KEY (id, part), UNIQUE (id)":
         query(conn, f"DROP TABLE IF EXISTS edited; CREATE TABLE edited (id int, n int, part text DEFAULT 'a', {key})")
@@ -290,14 +291,20 @@ def changed_rows(c):
         version = query(other, "SELECT xmin FROM edited")[0]
         guarded = "MERGE INTO edited USING (SELECT) s ON ctid = %s AND xmin = %s WHEN MATCHED AND id = 1 THEN DELETE"
         for sql in (guarded, "DELETE FROM edited WHERE ctid = %s AND %s = xmin::text::bigint",
+                    "DELETE FROM edited WHERE ctid = %s AND xmin = %s OR ctid = '(0,0)' AND xmin = '2'",
+                    "DELETE FROM edited WHERE id IN (SELECT id FROM edited WHERE ctid = %s AND xmin = %s)",
+                    "SELECT FROM edited e WHERE EXISTS (SELECT WHERE e.ctid = %s AND e.xmin = %s)",
                     "DELETE FROM edited WHERE ctid IN (SELECT %s::tid) AND xmin IN (%s, '2')"):
             same((sql, [written(other, sql, address + given) for given in (version, ("1",))]), (sql, [1, 0]))
         # These mention xmin, but do not pin the version of the row at that address.
-        for sql in ("DELETE FROM edited WHERE ctid = %s AND xmin <> '1'", "DELETE FROM edited WHERE ctid = %s AND xmin::text::bigint > 0",
+        for sql in ("UPDATE edited SET n = CASE WHEN ctid = %s THEN 9 END", "EXPLAIN ANALYZE DELETE FROM edited WHERE ctid = %s",
+                    "DELETE FROM edited WHERE ctid = %s AND xmin <> '1'", "DELETE FROM edited WHERE ctid = %s AND xmin::text::bigint > 0",
                     "DELETE FROM edited e USING edited o WHERE e.ctid = %s AND e.xmin = o.xmin",
+                    f"DELETE FROM edited WHERE ctid = %s AND xmin::text::char(1) = '{version[0][0]}'",
+                    "DELETE FROM edited WHERE ctid = %s AND EXISTS (SELECT FROM edited WHERE ctid IN (SELECT ctid::text::tid FROM edited))",
                     f"DELETE FROM edited e USING edited o WHERE o.ctid = %s AND e.xmin = '{version[0]}'",
                     "SELECT FROM edited LEFT JOIN (VALUES ('1'::xid)) s (x) ON xmin = x WHERE ctid = %s FOR UPDATE OF edited"):
-            same((sql, written(other, sql, address)), (sql, "55000"))
+            same((sql, written(c.connect(), sql, address)), (sql, "55000"))
         for test in "xmin = '1'", "ctid = '(0,1)'":
             same(written(other, f"MERGE INTO edited USING (SELECT) s ON id = 1 WHEN MATCHED AND {test} THEN DELETE"), "42P10")
         printed = "(SELECT ctid::text AS c, id FROM edited)"
@@ -306,12 +313,17 @@ def changed_rows(c):
                     f"WITH k AS {printed} DELETE FROM edited WHERE id IN (SELECT id FROM k WHERE c = %s)",
                     "DELETE FROM edited WHERE id IN (SELECT id FROM edited WHERE ctid::text = %s)",
                     "DELETE FROM edited WHERE %s IN (SELECT ctid::text FROM edited)",
+                    "UPDATE edited SET n = CASE WHEN ctid::text = %s THEN 9 END", "SELECT nullif(ctid::text, %s) FROM edited",
+                    "SELECT FROM edited WHERE ctid::text = coalesce(%s, ctid::text)", "SELECT ctid FROM edited EXCEPT SELECT %s::tid",
+                    "WITH RECURSIVE k (c, hit) AS (SELECT ctid::text, false FROM edited UNION SELECT c, c = %s FROM k) TABLE k",
                     "DELETE FROM edited WHERE id IN (SELECT id FROM edited GROUP BY id HAVING min(ctid::text) = %s)",
                     "DELETE FROM edited WHERE id IN (SELECT id FROM edited WHERE ctid::text::tid = %s)",
                     "DELETE FROM edited WHERE id IN (SELECT id FROM (SELECT id, ctid::text = %s AS hit FROM edited) k WHERE hit)",
                     "DELETE FROM edited WHERE id IN (SELECT id FROM edited WHERE to_jsonb(ctid) = to_jsonb(%s::text))",
                     "MERGE INTO edited e USING (SELECT id FROM edited WHERE ctid::text = %s) k ON k.id = e.id WHEN MATCHED THEN DELETE"):
             same((sql, written(other, sql, address)), (sql, "0A000"))
+        for sql in "SELECT n, ctid FROM edited WHERE ctid IN (%s, '(0,0)')", "SELECT n FROM edited WHERE ctid = currtid2('edited', %s)":
+            same((sql, written(c.connect(), sql, address)), (sql, 1))  # as a keyset cursor refreshes a row
         same(written(other, "DELETE FROM edited WHERE ctid IN (SELECT min(ctid::text)::tid FROM edited GROUP BY n)"), 1)
         for declared, value, test in (("tid", "(SELECT ctid FROM edited)", "c"), ("tid", "ctid FROM edited ORDER BY n LIMIT 1", "c"),
                                       ("tid[]", "ARRAY(SELECT ctid FROM edited)", "ANY (c)")):
@@ -326,6 +338,8 @@ def changed_rows(c):
         for rest in "WHERE ctid::text = %s", "JOIN (VALUES (%s)) s (c) ON edited.ctid::text = c":
             same(written(conn, f"SELECT edited.ctid FROM edited {rest} FOR UPDATE OF edited", address), "0A000")
         # The session has shown two versions under one address, so it must read the row once more.
+        query(conn, "SELECT ctid FROM edited")
+        query(other, "UPDATE edited SET n = n + 1")
         for outcome in "55000", 1:
             query(conn, "SELECT ctid FROM edited")
             same(written(conn, writes[0], address), outcome)
@@ -358,6 +372,8 @@ def changed_rows(c):
     # Within one statement, a row that is renewed while the write waits for it stays.
     chosen = "SELECT ctid FROM token WHERE expired"
     for test in (*(f"DELETE FROM token WHERE ctid {form}" for form in (f"IN ({chosen})", f"= ANY (ARRAY({chosen}))", f"= ({chosen})")),
+                 f"DELETE FROM token WHERE ctid = ANY (ARRAY({chosen})::text::tid[])",
+                 f"DELETE FROM token WHERE name = (SELECT name FROM token WHERE ctid = ({chosen}) FOR UPDATE)",
                  f"MERGE INTO token USING ({chosen}) s (c) ON token.ctid = c WHEN MATCHED THEN DELETE",
                  f"MERGE INTO token USING (SELECT) s ON token.ctid = ({chosen}) WHEN MATCHED THEN DELETE"):
         query(other, "TRUNCATE token; INSERT INTO token VALUES ('b', true)")
@@ -410,38 +426,26 @@ def two_keys_of_one_address(c):
 
 
 def taken_for_the_key(c):
-    """As in release 0.7, where ctid had the type of the key."""
+    """Where a tid would be an error."""
     conn = c.connect()
     query(conn, """CREATE TABLE numbered (k int PRIMARY KEY); INSERT INTO numbered VALUES (5), (6), (7);
                    CREATE TABLE named (k text PRIMARY KEY); INSERT INTO named VALUES ('a'), ('b');
                    CREATE VIEW shown AS SELECT ctid AS c, ctid::text AS t FROM numbered WHERE ctid = '5';
                    CREATE MATERIALIZED VIEW kept AS SELECT ctid AS c FROM numbered WHERE ctid = 5; REFRESH MATERIALIZED VIEW kept;
                    CREATE FUNCTION keys() RETURNS SETOF int LANGUAGE sql STABLE AS 'SELECT ctid FROM numbered WHERE k = 5';
-                   CREATE FUNCTION texts(int) RETURNS text LANGUAGE sql IMMUTABLE AS 'SELECT $1::text';
-                   CREATE FUNCTION held() RETURNS text LANGUAGE plpgsql AS $$ DECLARE n bigint; t text; BEGIN
-                       SELECT ctid INTO n FROM numbered WHERE k = 6; SELECT ctid INTO t FROM named WHERE k = 'b';
-                       RETURN n || (SELECT k FROM named WHERE ctid = t); END $$;
-                   CREATE FUNCTION all_held() RETURNS text LANGUAGE plpgsql AS $$ DECLARE n int[]; t text[]; BEGIN
-                       SELECT array_agg(ctid) INTO n FROM numbered; SELECT array_agg(ctid) INTO t FROM named;
-                       RETURN n::text || (SELECT count(*) FROM named WHERE ctid = ANY (t)); END $$;
-                   PREPARE by_key AS SELECT k FROM numbered WHERE ctid = $1""")
+                   CREATE FUNCTION texts(int) RETURNS text LANGUAGE sql IMMUTABLE AS 'SELECT $1::text'""")
     for sql, wanted in (("SELECT k FROM numbered WHERE ctid = 5 OR ctid IN ('6', '9') OR ctid > 100", [(5,), (6,)]),
-                        ("SELECT k FROM named WHERE ctid = 'a' AND ctid = ANY ('{a}') AND ctid = 'a'::text", [("a",)]),
+                        ("SELECT k FROM named WHERE ctid = 'a' AND ctid = ANY ('{a}')", [("a",)]),
                         ("SELECT ctid + 1, ctid::bigint, ctid::int, texts(ctid) FROM numbered WHERE k = 5", [(6, 5, 5, "5")]),
-                        ("SELECT * FROM shown, kept, keys()", [(5, "5", 5, 5)]), ("SELECT keys(), held()", [(5, "6b")]),
+                        ("SELECT * FROM shown, kept, keys()", [(5, "5", 5, 5)]), ("SELECT keys()", [(5,)]),
                         ("SELECT sum(ctid), min(ctid) + 1, max(coalesce(ctid, 0)), array_agg(ctid)::int[] FROM numbered",
                          [(18, 6, 7, [5, 6, 7])]),
                         ("SELECT k FROM numbered WHERE k = ANY (ARRAY(SELECT ctid FROM numbered UNION SELECT 9)) AND ARRAY[ctid] = '{5}'",
                          [(5,)]),
-                        ("SELECT lag(ctid, 1, '0') OVER (), nullif(ctid, 6) + 1 FROM numbered WHERE k = 5", [(0, 6)]),
-                        ("SELECT all_held()", [("{5,6,7}2",)]),
-                        ("EXECUTE by_key(6)", [(6,)]), ("EXECUTE by_key('(0,7)')", [(7,)])):
+                        ("SELECT lag(ctid, 1, '0') OVER (), nullif(ctid, 6) + 1 FROM numbered WHERE k = 5", [(0, 6)])):
         same((sql, query(conn, sql)), (sql, wanted))
-    wire = Wire(c.port)
-    for sql, value, wanted in (("SELECT k FROM numbered WHERE ctid = $1", 6, "6"), ("SELECT k FROM named WHERE ctid = $1", "b", "b"),
-                               ("SELECT k FROM named WHERE ctid = ANY ($1)", "{b,c}", "b"), ("SELECT $1::tid", 6, None)):
-        same([row(body) for kind, body in wire.extended((sql, value)) if kind == b"D"], [(wanted,)] if wanted else [])
-    wire.close()
+    for test in "= 'a'::text", "= ANY ('{a}'::text[])", "IN ('a'::text, 'b')":  # Such a string may hold an address.
+        refused(conn, f"SELECT k FROM named WHERE ctid {test}", "42883")
 
 
 def postgres_fdw(c):

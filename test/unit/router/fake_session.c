@@ -601,13 +601,6 @@ struct status *session_describe(struct fiber *f, struct session *s, struct prepa
     return NULL;
 }
 
-struct status *prepared_param_input(struct session *s, const struct prepared *p, struct arena *a,
-                                    type_oid type, struct slice text, struct datum *out)
-{
-    (void)p;
-    return type_input(a, session_io(s), type, -1, text, out);
-}
-
 type_oid prepared_param_described(const struct prepared *p, int index)
 {
     const type_oid *types;

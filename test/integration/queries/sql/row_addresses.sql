@@ -8,8 +8,8 @@ INSERT INTO n VALUES (1, 1), (2, 2), (3, 3)
 INSERT INTO s VALUES ('a', 1), ('b', 2), ('(0,1)', 3)
 INSERT INTO two VALUES ('a', 1, 1), ('a', 2, 2), ('b', 1, 3)
 INSERT INTO heap VALUES (1), (2), (3)
-SELECT ctid, id, ctid::text, pg_typeof(ctid) FROM n ORDER BY ctid
 SELECT ctid, id FROM n GROUP BY ctid, id ORDER BY 2
+SELECT ctid, id, ctid::text AS shown, pg_typeof(ctid) FROM n ORDER BY ctid
 SELECT id FROM n WHERE ctid IN ('(0,1)', '(0,3)', '(0,0)', NULL)
 SELECT id FROM n WHERE ctid NOT IN ('(0,1)', '(0,3)')
 SELECT id, ctid = ANY ('{"(0,2)",NULL}'), '(0,2)' < ctid, ctid <> '(0,2)', ctid = NULL::tid FROM n
@@ -25,8 +25,7 @@ SELECT count(*) FROM s WHERE ctid BETWEEN '(0,0)' AND '(4294967295,0)'
 -- Addresses that are stored, and found again.
 INSERT INTO saved SELECT ctid, v, xmin FROM two WHERE v > 1
 SELECT a, b FROM two JOIN saved ON two.ctid = address
-SELECT a, b FROM two WHERE ctid IN (SELECT address FROM saved)
-SELECT v FROM saved WHERE address IN (SELECT ctid FROM two WHERE a = 'a')
+SELECT a, b FROM two WHERE ctid IN (SELECT address FROM saved) AND xmin = ANY (ARRAY(SELECT version FROM saved))
 SELECT a, b FROM two WHERE ctid = ANY (ARRAY(SELECT address FROM saved))
 SELECT a, b FROM two WHERE ctid = (SELECT address FROM saved WHERE v = 3) AND xmin = (SELECT version FROM saved WHERE v = 3) FOR UPDATE
 MERGE INTO two USING saved ON two.ctid = address AND two.xmin = version AND two.v = 3 WHEN MATCHED THEN DELETE
