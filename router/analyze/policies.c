@@ -8,6 +8,7 @@
 
 #include "catalog/definition.h"
 #include "catalog/routine.h"
+#include "parse/parse_tree.h"
 #include "session_formats.h"
 #include "view.h"
 enum { FOR_ALL = '*', FOR_SELECT = 'r', FOR_INSERT = 'a', FOR_UPDATE = 'w', FOR_DELETE = 'd' };
@@ -69,6 +70,34 @@ static struct status *condition(struct applying *p, const Sherd__V1__PolicyDesc 
     return st;
 }
 
+static struct status *refuse_subselect(ProtobufCMessage *m, void *ctx)
+{
+    const Sherd__V1__TableDesc *t = ctx;
+    return m->descriptor == &pg_query__sub_link__descriptor
+               ? status_sql(INVALID, "42P17",
+                            "infinite recursion detected in policy for relation \"%s\"", t->name)
+               : NULL;
+}
+
+/* As in PostgreSQL, a policy may read its own table only if those that hold there have no sub-select,
+ * not even in a condition that is not used. */
+static struct status *check_recursion(struct applying *p, const Sherd__V1__PolicyDesc *d)
+{
+    const struct rights_use *o = p->u->as.policy_of;
+    while (o != NULL && o->table != p->u->table) {
+        o = o->as.policy_of;
+    }
+    const char *texts[] = {d->using_sql, d->check_sql};
+    for (size_t i = 0; o != NULL && i < 2; i++) {
+        const PgQuery__SelectStmt *s = NULL;
+        if (texts[i][0] != '\0') {
+            TRY(select_parse(p->z, texts[i], &s));
+            TRY(tree_each((ProtobufCMessage *)s, refuse_subselect, (void *)p->u->table));
+        }
+    }
+    return NULL;
+}
+
 /* The conditions of the command: first the permissive policies as one, then each restrictive one. */
 static struct status *gather(struct applying *p, uint32_t command, bool is_new_row,
                              struct policy_check **out)
@@ -90,6 +119,7 @@ static struct status *gather(struct applying *p, uint32_t command, bool is_new_r
             last = last->next;
             last->name = d->name;
         }
+        TRY(check_recursion(p, d));
         TRY(condition(p, d, is_check, d->restrictive ? &last->cond : &any[n++]));
     }
     first->cond = n == 0   ? expr_const(a, TYPE_BOOL, datum_bool(false))
@@ -160,20 +190,6 @@ static struct status *apply(struct applying *p)
         TRY((needs & RIGHT_SELECT) != 0 ? filter(p, FOR_SELECT) : NULL);
     }
     return updates && tag != PLAN_SELECT ? check(p, FOR_UPDATE, ROW_UPDATED) : NULL;
-}
-
-struct status *policies_check_recursion(const struct rights_use *u)
-{
-    const struct rights_use *inner = u->as.policy_of;
-    for (const struct rights_use *o = inner != NULL ? inner->as.policy_of : NULL; o != NULL;
-         o = o->as.policy_of) {
-        if (o->table == inner->table) {
-            return status_sql(INVALID, "42P17",
-                              "infinite recursion detected in policy for relation \"%s\"",
-                              o->table->name);
-        }
-    }
-    return NULL;
 }
 
 struct status *policies_apply(struct analyzer *z, struct rights_use *u)

@@ -274,7 +274,6 @@ struct status *rights_finish(struct analyzer *z)
         }
         for (struct rights_use *u = first; u != last->next; u = u->next) {
             follow_view(u);
-            TRY(policies_check_recursion(u));
             if (u->rel != NULL && u->table->row_security) {
                 r->has_row_security = true;
                 TRY(policies_apply(z, u));

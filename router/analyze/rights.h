@@ -101,8 +101,6 @@ struct policy_check { /* a row that fails it is an error, not left out */
 };
 
 struct status *policies_apply(struct analyzer *z, struct rights_use *u) STATUS_MUST_CHECK;
-/* As in PostgreSQL, a policy may read its own table only if those that hold there read no table. */
-struct status *policies_check_recursion(const struct rights_use *u) STATUS_MUST_CHECK;
 /* Comparisons, and casts that only widen. */
 bool call_cannot_fail(const struct expr *e);
 /* Whether the condition may look at rows that its author may not: it fails for no value. */

@@ -154,11 +154,15 @@ SELECT tgname, (SELECT count(*) FROM pg_policy WHERE polrelid = tgrelid) FROM pg
 DROP OWNED BY acc_vic, acc_audit CASCADE
 DROP TABLE guarded
 DROP ROLE acc_keeper, acc_una, acc_vic, acc_audit
--- A policy may read its own table only if the policies that hold there read no table.
+-- A policy may read its own table only if the policies that hold there have no sub-select.
 CREATE ROLE acc_reader; CREATE TABLE reentered (id int); CREATE TABLE allowed (id int); INSERT INTO reentered VALUES (1); INSERT INTO allowed VALUES (1)
 GRANT USAGE ON SCHEMA public TO acc_reader; GRANT ALL ON reentered, allowed TO acc_reader; ALTER TABLE reentered ENABLE ROW LEVEL SECURITY
 CREATE POLICY seen ON reentered FOR SELECT USING (id > 0); CREATE POLICY gone ON reentered FOR DELETE USING (id IN (SELECT id FROM reentered))
 BEGIN; SET LOCAL ROLE acc_reader; DELETE FROM reentered RETURNING id
 ROLLBACK; ALTER POLICY seen ON reentered USING (id IN (SELECT id FROM allowed))
 BEGIN; SET LOCAL ROLE acc_reader; DELETE FROM reentered
+ROLLBACK; ALTER POLICY seen ON reentered USING (id = (SELECT 1))
+BEGIN; SET LOCAL ROLE acc_reader; DELETE FROM reentered
+ROLLBACK; DROP POLICY seen ON reentered; CREATE POLICY few ON reentered USING (true) WITH CHECK (EXISTS (SELECT FROM reentered))
+BEGIN; SET LOCAL ROLE acc_reader; INSERT INTO reentered VALUES (2)
 ROLLBACK; DROP OWNED BY acc_reader; DROP ROLE acc_reader
