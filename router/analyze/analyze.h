@@ -28,7 +28,7 @@ struct nsitem { /* what FROM puts into the namespace */
     const struct expr *witness; /* is NULL there; made when it is needed (whole_row.c) */
     struct rel *source;         /* of a sub-select, a view or a WITH query */
     bool is_implied;     /* OLD or NEW without an alias: a variable of that name comes first */
-    bool has_no_version; /* OLD or NEW, whose xmin and xmax are not known */
+    bool has_no_version; /* OLD or NEW, whose ctid, xmin and xmax are not known */
 };
 
 struct scope {
@@ -125,6 +125,8 @@ struct analyzer {
     const PgQuery__SelectStmt *exists; /* the subquery of the innermost EXISTS; or NULL */
     struct inlining *inlining; /* the innermost function whose body is being inlined */
     const PgQuery__FuncCall *from_call; /* the item of FROM that is being analyzed */
+    bool is_in_tid_cast;                /* The operand of ctid::tid is being analyzed. */
+    bool needs_plain_ctid;              /* Another ctid has become an address. */
     int ntables;
     size_t margin;   /* bytes that must be left in the arena; 0 = its owner's care */
     /* Expressions of descriptors: columns of this table by ordinal. */

@@ -11,7 +11,6 @@
 #include "analyze/expr/parameters.h"
 #include "analyze/expr/record.h"
 #include "analyze/expr/row_address.h"
-#include "analyze/expr/row_address_test.h"
 #include "analyze/routine/triggers.h"
 #include "analyze/routine/variable.h"
 #include "execute_right.h"
@@ -911,7 +910,7 @@ static struct status *change(struct analyzer *z, struct scope *parent, const str
         TRY(analyze_cond(z, sc, c->where, "WHERE", &cond));
     }
     TRY(view_target_where(z, d->view, &cond));
-    r = rel_filter(z->q, ctid_rows_to_test(z, r, cond), cond);
+    r = rel_filter(z->q, r, cond);
     self->lock = is_update ? LOCK_NO_KEY_UPDATE : LOCK_UPDATE; /* see update_ops() for keys */
     TRY(returning_list(z, sc, d, target, c->returning, c->nreturning));
     r = rel_new(z->q, REL_LOCK, r);

@@ -300,7 +300,6 @@ struct query {
     bool wants_values;        /* a literal means something else than a parameter of its type */
     bool assumes_default_io;  /* shards print or read values for it, with the default settings */
     unsigned domain_values;   /* counts values that have a domain, or may have lost one */
-    bool uses_addresses;      /* of rows: analyze/expr/row_address.h */
     bool notifies;            /* calls pg_notify() */
     bool shows_catalog;       /* by a system relation */
     bool needs_lease;         /* it uses descriptors that no shard fences: schema/catalog_lease.h */

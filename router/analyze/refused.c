@@ -5,7 +5,6 @@
 #include "analyze/expr/comparable.h"
 #include "analyze/expr/domain.h"
 #include "analyze/expr/row_address.h"
-#include "analyze/expr/row_address_guard.h"
 #include "analyze/routine/triggers.h"
 #include "base/stack.h"
 #include "catalog/collation.h"
@@ -118,7 +117,6 @@ static struct status *verify_query(struct analyzer *z, const char *sql)
     struct block block;
     TRY(select_parse(z, sql, &select));
     TRY(analyze_select(z, NULL, select, &block, NULL));
-    TRY(ctid_guard(z, &block));
     TRY(verify_rel(z, block.rel));
     for (int i = 0; i < z->q->nsubplans; i++) {
         TRY(verify_rel(z, z->q->subplans[i]->rel));

@@ -219,7 +219,7 @@ static struct nsitem *separate_image(struct images *m, enum row_image image)
     it->witness = marker_of(m);
     it->outer_side = ARENA_NEW(z->a, struct rel *); /* Its whole row may be NULL. */
     it->has_no_version = true;
-    if (it->rel != NULL) { /* for tableoid and ctid */
+    if (it->rel != NULL) { /* for tableoid */
         it->rel = ARENA_NEW(z->a, struct rel);
         *it->rel = *m->target->rel;
         it->rel->col_vars = m->vars;

@@ -158,7 +158,7 @@ static struct status *order_by(struct select_state *q)
     return NULL;
 }
 
-/* The ctid of a key of several columns sorts as those columns do, which the primary index can serve. */
+/* A ctid sorts as the columns of its key do, which the primary index can serve. */
 static struct status *order_by_key_columns(struct select_state *q)
 {
     const PgQuery__SelectStmt *s = q->s;

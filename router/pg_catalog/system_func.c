@@ -376,14 +376,15 @@ static struct status *fn_expr(struct call *q)
     return NULL;
 }
 
-/* The address of the newest version of a row, which is that of all its versions. */
+/* analyze/expr/row_address_test.c implements the one use that is supported. */
 static struct status *fn_current_address(struct call *q)
 {
     struct relation r;
     bool found;
     TRY(find_text(q, 0, &r, &found));
-    *q->out = q->args[1];
-    return found ? NULL : no_relation(q, 0);
+    return found ? status_hint(status_new(UNSUPPORTED, "currtid2() is not supported in this place"),
+                               "Write WHERE ctid = currtid2(...).")
+                 : no_relation(q, 0);
 }
 
 static struct status *fn_serial_sequence(struct call *q)

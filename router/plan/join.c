@@ -440,7 +440,7 @@ static bool add_equated(struct planner *p, const struct expr *e, const struct re
         return false;
     }
     struct expr *own = e->args[uses_any(e->args[1], input)], **columns = NULL;
-    int n = ctid_columns(own, &columns);
+    int n = ctid_fields(own, &columns);
     if (n == 0) {
         own = (struct expr *)strip_column(own);
         if (own == NULL || !is_key_type(own->type, e->args[0]->type) ||

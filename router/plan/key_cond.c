@@ -337,7 +337,7 @@ static struct key_cond *of_subnet(const struct derivation *d, const struct expr 
     return combine(d->a, false, 3, terms); /* The third term stands for the test of the mask. */
 }
 
-/* The ctid of a key of several columns, which is a record of those. Records are compared without
+/* A ctid, which is a record that begins with the columns of the key. Records are compared without
  * collations. */
 static struct key_cond *of_record(const struct derivation *d, const struct expr *subject,
                                   struct key_cond leaf)
@@ -349,7 +349,7 @@ static struct key_cond *of_record(const struct derivation *d, const struct expr 
         leaf.accepts == (KEY_BELOW | KEY_ABOVE) || !is_value(d, leaf.values[0])) {
         return NULL;
     }
-    bool is_exact = is_equality;
+    bool is_exact = is_equality && n == ctid_fields(subject, &fields); /* without a version */
     for (int i = 0; i < n; i++) {
         const struct key_part *part = &d->key->parts[i];
         if (fields[i]->kind != EXPR_COLUMN || fields[i]->index != part->var || part->ordinal < 0 ||

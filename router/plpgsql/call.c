@@ -70,8 +70,9 @@ static void pass_row(struct pl_frame *fr, enum pl_trigger_variable slot, const s
     }
     const struct trigger_data *d = fr->call->trigger;
     bool has_key = row != NULL && d->table->hidden_primary_key && d->table->n_indexes > 0;
-    fr->slots[PL_NEW_XMIN + slot].value =
-        row != NULL ? datum_int(slot == PL_NEW ? d->new_xmin : d->old_xmin) : DATUM_NULL;
+    struct row_ids ids = slot == PL_NEW ? d->new_ids : d->old_ids;
+    fr->slots[PL_NEW_XMIN + slot].value = row != NULL ? datum_int(ids.xmin) : DATUM_NULL;
+    fr->slots[PL_NEW_VERSION + slot].value = row != NULL ? datum_int(ids.version) : DATUM_NULL;
     fr->slots[PL_NEW_HIDDEN_KEY + slot].value =
         has_key ? row[d->table->indexes[0]->columns[0]->ordinal] : DATUM_NULL;
 }

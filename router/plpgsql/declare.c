@@ -181,6 +181,8 @@ static void declare_trigger_variables(struct compiler *c)
         [PL_TG_ARGV] = {"tg_argv", TYPE_TEXT_ARRAY},
         [PL_NEW_XMIN] = {"", TYPE_XID},
         [PL_OLD_XMIN] = {"", TYPE_XID},
+        [PL_NEW_VERSION] = {"", TYPE_XID},
+        [PL_OLD_VERSION] = {"", TYPE_XID},
         [PL_NEW_HIDDEN_KEY] = {"", TYPE_INT8},
         [PL_OLD_HIDDEN_KEY] = {"", TYPE_INT8},
     };

@@ -92,6 +92,8 @@ enum pl_trigger_variable {
     /* These have no names. They hold the system columns of NEW and OLD, in that order. */
     PL_NEW_XMIN,
     PL_OLD_XMIN,
+    PL_NEW_VERSION,
+    PL_OLD_VERSION,
     PL_NEW_HIDDEN_KEY,
     PL_OLD_HIDDEN_KEY,
     PL_TRIGGER_VARIABLES

@@ -258,7 +258,7 @@ static struct status *slot_expr(struct binder *x, struct analyzer *z, int slot, 
                       &x->fr->program->variables[slot]->type, -1, out);
 }
 
-/* The ctid of NEW or OLD, which is computed from the primary key. */
+/* The ctid of NEW or OLD, which is computed from the primary key and the version. */
 static struct status *address_of_row(struct binder *x, struct analyzer *z, struct pl_place place,
                                      struct expr **out)
 {
@@ -272,6 +272,7 @@ static struct status *address_of_row(struct binder *x, struct analyzer *z, struc
     const char **names = ARENA_ARRAY(z->a, const char *, n);
     query_depends(z->q, t);
     if (t->hidden_primary_key) {
+        names[0] = "ctid";
         TRY(slot_expr(x, z, PL_NEW_HIDDEN_KEY + place.variable->slot, "ctid", fields));
     }
     for (int i = 0; i < n && !t->hidden_primary_key; i++) {
@@ -281,9 +282,9 @@ static struct status *address_of_row(struct binder *x, struct analyzer *z, struc
         TRY(pl_locate(x->fr, &place, &in, &type));
         TRY(input_expr(x, z, in, "ctid", type, -1, &fields[i]));
     }
-    *out = n == 1 ? fields[0] : row_unless_null(z, fields[0], record_make(z, n, fields, names, -1));
-    ctid_mark(z, *out);
-    *out = ctid_as_address(z, *out);
+    struct expr *version = NULL;
+    TRY(slot_expr(x, z, PL_NEW_VERSION + place.variable->slot, "ctid", &version));
+    *out = ctid_as_address(z, ctid_make(z, n, fields, names, version));
     return NULL;
 }
 
@@ -409,9 +410,6 @@ static struct status *convert_value(struct binder *x, struct analyzer *z, struct
         return coerce_unknown(z, io);
     }
     x->b->is_converted = true;
-    if (query_ctid(z->q, *io) == to->oid && to->domain == 0) {
-        return NULL; /* As a result column it becomes an address whose version the session knows. */
-    }
     return pl_coerce(z, *io, to, io);
 }
 

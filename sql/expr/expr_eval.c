@@ -667,8 +667,9 @@ static struct status *eval_any_array(struct eval_ctx *ctx, const struct expr *e,
             last = a;
             use_set = false;
             bool is_shared = k + 1 < nsel && is_same_array(a, operand_at(&array, k + 1));
-            if (is_shared && n >= SET_MIN && !e->negate &&
-                element == e->args[0]->type && is_equality(e->func)) {
+            if (is_shared && n >= SET_MIN && !e->negate && element == e->args[0]->type &&
+                (is_equality(e->func) ||
+                 (element == TYPE_RECORD && e->func->scalar == cmp_row_eq))) {
                 st = set_init(ctx, &set, element, n);
                 for (int i = 0; i < n && st == NULL; i++) {
                     set_add(&set, &elems[i]);
@@ -681,6 +682,8 @@ static struct status *eval_any_array(struct eval_ctx *ctx, const struct expr *e,
             }
         }
         if (use_set) {
+            /* Only the operator refuses records whose fields differ in type. */
+            st = element == TYPE_RECORD ? any_row(ctx, e, x, elems, 1, &out[k]) : NULL;
             out[k] = set_test(&set, x);
         } else {
             st = any_row(ctx, e, x, elems, n, &out[k]);

@@ -236,7 +236,7 @@ struct status *composite_assign(struct analyzer *z, struct scope *sc, const PgQu
     args[0] = row;
     args[1] = ordinal_const(z, i);
     bool is_last = depth + 1 == rt->n_indirection;
-    value = is_last ? ctid_for_cast(z, value, f->type, CAST_ASSIGNMENT) : value;
+    value = is_last ? ctid_for_cast(z, value, f->type) : value;
     if (!is_last) {
         TRY(part_assign(z, sc, rt, depth + 1, field_of(z, row, t, i), value, &args[2]));
     } else if (!cast_exists(value->type, f->type, CAST_ASSIGNMENT)) {

@@ -122,7 +122,7 @@ static struct status *regclass_literal(struct analyzer *z, const struct expr *e,
 struct status *coerce(struct analyzer *z, struct expr *e, type_oid to, int32_t typmod,
                       enum cast_context cc, struct expr **out)
 {
-    e = query_ctid(z->q, e) != 0 ? ctid_for_cast(z, e, to, cc) : e;
+    e = query_ctid(z->q, e) != 0 ? ctid_for_cast(z, e, to) : e;
     if (e->kind == EXPR_PARAM && e->type == TYPE_UNKNOWN && to != TYPE_UNKNOWN) {
         param_resolve(z, e->index, to);
         /* '3' is minutes for an interval minute, and seconds for others */
@@ -204,7 +204,7 @@ struct status *coerce_unknown(struct analyzer *z, struct expr **e)
 struct status *coerce_column(struct analyzer *z, struct expr *e, const Sherd__V1__ColumnDesc *col,
                              struct expr **out)
 {
-    e = ctid_for_cast(z, e, col->type, CAST_ASSIGNMENT);
+    e = ctid_for_cast(z, e, col->type);
     if (type_is_system_row(e->type) && type_is_row(col->type)) { /* See composite_as_ancestor(). */
         e = composite_as_record(z, e);
     }
@@ -937,7 +937,6 @@ static struct status *array_of_exprs(struct analyzer *z, struct scope *sc,
             TRY(array_of_exprs(z, sc, a->elements[i]->a_array_expr, element, typmod, &args[i]));
         } else {
             TRY(analyze_value(z, sc, a->elements[i], element, &args[i]));
-            args[i] = element == 0 || element == TYPE_TID ? ctid_as_element(z, args[i]) : args[i];
             is_nested |= type_element(args[i]->type) != 0;
         }
     }
@@ -998,8 +997,10 @@ static struct status *node_cast(struct analyzer *z, struct scope *sc, const PgQu
         TRY(coerce(z, e, type, typmod, CAST_EXPLICIT, out));
         return cast_declared(z, domain, out);
     }
-    TRY(analyze_expr(z, sc, c->arg, &e));
-    TRY(type == TYPE_TID ? ctid_cast_in_definition(z, c->arg, &e) : NULL);
+    z->is_in_tid_cast = type == TYPE_TID && c->arg->node_case == PG_QUERY__NODE__NODE_COLUMN_REF;
+    struct status *st = analyze_expr(z, sc, c->arg, &e);
+    z->is_in_tid_cast = false;
+    TRY(st);
     bool was_const = e->kind == EXPR_CONST && e->type == TYPE_UNKNOWN;
     int location = c->location >= 0 && !was_const ? c->location : e->location;
     if (!was_const && e->type != TYPE_UNKNOWN) {

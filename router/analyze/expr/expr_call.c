@@ -473,7 +473,7 @@ struct status *analyze_sublink(struct analyzer *z, struct scope *sc, const PgQue
                       sl->location);
         }
         bool is_array = sl->sub_link_type == PG_QUERY__SUB_LINK_TYPE__ARRAY_SUBLINK;
-        type_oid mark = is_array ? ctid_gather_result(z, &b) : 0;
+        type_oid mark = is_array && z->q->vars[b.outs[0]].ctid != 0 ? TYPE_TID_ARRAY : 0;
         type_oid type = z->q->vars[b.outs[0]].type;
         if (is_array && (type == TYPE_INT2VECTOR || type == TYPE_OIDVECTOR)) {
             return unsupported(z, sl->location, "arrays of type %s", type_text(z, type, -1));

@@ -4,11 +4,9 @@
 #include "analyze/analyze.h"
 #include "analyze/routine/variable.h"
 #include "analyze/select.h"
-#include "catalog/names.h"
 #include "collate.h"
 #include "record.h"
 #include "router/router.h"
-#include "row_address_version.h"
 
 /* ---- the session's functions ---- */
 
@@ -19,11 +17,10 @@
     }
 
 static const struct func_def functions[ADDRESS_FUNCTIONS] = {
-    [ADDRESS_GIVE] = FUNCTION("row_address"),     [ADDRESS_GIVE_ALL] = FUNCTION("row_addresses"),
-    [ADDRESS_PEEK] = FUNCTION("address_of"),      [ADDRESS_FOUND] = FUNCTION("only_row"),
-    [ADDRESS_KEY] = FUNCTION("key_at"),           [ADDRESS_KEYS] = FUNCTION("keys_at"),
-    [ADDRESS_ROWS] = FUNCTION("key_rows_at"),     [ADDRESS_BOUND] = FUNCTION("key_bound"),
-    [ADDRESS_REACHES] = FUNCTION("reaches_keys"), [ADDRESS_SPLIT] = FUNCTION("split_address")};
+    [ADDRESS_GIVE] = FUNCTION("row_address"),   [ADDRESS_GIVE_ALL] = FUNCTION("row_addresses"),
+    [ADDRESS_PEEK] = FUNCTION("address_of"),    [ADDRESS_FOUND] = FUNCTION("only_row"),
+    [ADDRESS_KEYS] = FUNCTION("keys_at"),       [ADDRESS_BOUND] = FUNCTION("key_at"),
+    [ADDRESS_SPLIT] = FUNCTION("split_address")};
 
 enum address_function address_function_of(const struct func_def *f)
 {
@@ -49,36 +46,46 @@ struct expr *address_expr(struct analyzer *z, enum address_function which, type_
     struct expr *e = expr_call(z->a, &functions[which], result, n, copies);
     e->typmod = -1;
     e->location = args[0]->location;
-    z->q->uses_addresses = true;
+    z->needs_plain_ctid |= which != ADDRESS_SPLIT && !z->is_in_tid_cast;
     return e;
 }
 
-bool is_address(struct analyzer *z, const struct expr *e, type_oid type)
+bool is_address(const struct expr *e, type_oid type)
 {
-    struct datum ignored;
-    if (e->type != TYPE_UNKNOWN) {
-        return e->type == type;
-    }
-    return e->kind == EXPR_PARAM ||
-           (e->kind == EXPR_CONST && !e->value.is_null &&
-            !status_consume(type_input(z->a, NULL, type, -1, datum_slice(&e->value), &ignored)));
-}
-
-static type_oid key_type(const struct analyzer *z, const struct expr *ctid)
-{
-    return query_ctid(z->q, ctid) == TYPE_TID_ARRAY ? type_element(ctid->type) : ctid->type;
+    return e->type == type || e->type == TYPE_UNKNOWN;
 }
 
 /* ---- the mark ---- */
 
-static bool is_ctid_tid(const struct plan_env *env)
+bool ctid_is_in_definition(const struct plan_env *env)
 {
-    return !env->is_ctid_key && !env->is_stored_text && env->view == NULL && env->trace == NULL;
+    return env->is_stored_text || env->view != NULL || env->trace != NULL;
 }
 
-void ctid_mark(const struct analyzer *z, struct expr *key)
+struct status *ctid_check_new_view(const struct analyzer *z)
 {
-    (void)ctid_marked(key, is_ctid_tid(z->env) ? TYPE_TID : 0);
+    return z->env->is_new_view && z->needs_plain_ctid
+               ? status_hint(status_new(UNSUPPORTED, "a view cannot show a plain ctid"),
+                             "Write ctid::tid.")
+               : NULL;
+}
+
+struct expr *ctid_make(struct analyzer *z, int n, struct expr *const *columns,
+                       const char *const *names, struct expr *version)
+{
+    struct expr **fields = ARENA_ARRAY(z->a, struct expr *, n + 1);
+    const char **field_names = ARENA_ARRAY(z->a, const char *, n + 1);
+    for (int i = 0; i <= n; i++) {
+        fields[i] = i < n ? columns[i] : version;
+        field_names[i] = i < n ? names[i] : "xmin";
+    }
+    struct expr *is_row = expr_bool(z->a, EXPR_IS_NULL, 1, fields);
+    struct expr *key = record_make(z, n + 1, fields, field_names, -1);
+    struct expr *e = expr_bool(z->a, EXPR_CASE, 2, (struct expr *[]){is_row, key});
+    is_row->negate = true;
+    e->type = key->type;
+    e->typmod = key->typmod;
+    return ctid_marked(e, TYPE_TID);
 }
 
 struct expr *ctid_marked(struct expr *e, type_oid mark)
@@ -109,31 +116,19 @@ struct expr *ctid_as_address(struct analyzer *z, struct expr *e)
                : address_expr(z, mark == TYPE_TID ? ADDRESS_GIVE : ADDRESS_GIVE_ALL, mark, 1, &e);
 }
 
-struct expr *ctid_as_element(struct analyzer *z, struct expr *e)
-{
-    bool is_array = query_ctid(z->q, e) == TYPE_TID && type_element(e->type) != 0;
-    return is_array ? ctid_as_address(z, e) : e;
-}
-
 struct expr *ctid_behind(struct expr *e)
 {
     return e->kind == EXPR_CALL && e->func == &functions[ADDRESS_GIVE] ? e->args[0] : e;
 }
 
-/* A key that is a string is assigned to a string as it is, so that `ctid = column` finds its row. */
-struct expr *ctid_for_cast(struct analyzer *z, struct expr *e, type_oid to, enum cast_context cc)
+struct expr *ctid_for_cast(struct analyzer *z, struct expr *e, type_oid to)
 {
-    type_oid mark = query_ctid(z->q, e);
-    bool is_printed =
-        type_is_string(to) || (mark == TYPE_TID_ARRAY && type_is_string(type_element(to)));
-    bool is_shown =
-        cc == CAST_EXPLICIT || (cc == CAST_ASSIGNMENT && !type_is_string(key_type(z, e)));
-    return to == mark || (is_printed && is_shown) ? ctid_as_address(z, e) : ctid_as_key(z, e);
+    return to == e->type ? ctid_as_key(z, e) : ctid_as_address(z, e);
 }
 
-int ctid_columns(const struct expr *e, struct expr ***out)
+int ctid_fields(const struct expr *e, struct expr ***out)
 {
-    /* system_column.c makes CASE WHEN first IS NOT NULL THEN ROW(...) END. The names come last. */
+    /* It is CASE WHEN first IS NOT NULL THEN ROW(...) END. The names come last. */
     if (e->kind != EXPR_CASE || e->nargs != 2 || e->args[1]->kind != EXPR_CALL ||
         e->args[1]->func->id != RECORD_MAKE) {
         return 0;
@@ -144,6 +139,12 @@ int ctid_columns(const struct expr *e, struct expr ***out)
     }
     *out = row->args;
     return row->nargs - 1;
+}
+
+int ctid_columns(const struct expr *e, struct expr ***out)
+{
+    int n = ctid_fields(e, out);
+    return n > 0 && (*out)[n - 1]->type == TYPE_XID ? n - 1 : n;
 }
 
 int ctid_sort_columns(struct analyzer *z, const struct expr *e, struct expr ***out)
@@ -161,33 +162,6 @@ int ctid_sort_columns(struct analyzer *z, const struct expr *e, struct expr ***o
     return n;
 }
 
-static bool is_whole_key(const struct query *q, const struct expr *e)
-{
-    const struct var *v = e->kind == EXPR_COLUMN ? &q->vars[e->index] : NULL;
-    if (v == NULL || v->table == NULL || strcmp(v->name, "ctid") == 0) {
-        return false;
-    }
-    const Sherd__V1__IndexDesc *primary = v->table->table->indexes[0];
-    return primary->n_columns == 1 && (int)primary->columns[0]->ordinal == v->ordinal;
-}
-
-struct status *ctid_cast_in_definition(struct analyzer *z, const PgQuery__Node *operand,
-                                       struct expr **io)
-{
-    if (is_ctid_tid(z->env) || operand->node_case != PG_QUERY__NODE__NODE_COLUMN_REF ||
-        (*io)->type == TYPE_TID) {
-        return NULL;
-    }
-    struct expr **columns = NULL;
-    const char *name = name_last(operand->column_ref->fields, operand->column_ref->n_fields);
-    if (strcmp(name, "ctid") != 0 ||
-        (!is_whole_key(z->q, *io) && ctid_columns(*io, &columns) == 0)) {
-        return NULL;
-    }
-    *io = address_expr(z, ADDRESS_GIVE, TYPE_TID, 1, io);
-    return NULL;
-}
-
 /* ---- block and offset ---- */
 
 /* A variable or a column of a sub-select may hold a ctid. The tids of a table are the user's own, and
@@ -197,7 +171,7 @@ static bool may_be_address(const struct analyzer *z, const struct expr *e)
     if (e->kind == EXPR_CALL) {
         return address_function_of(e->func) != ADDRESS_FUNCTIONS;
     }
-    if (!is_ctid_tid(z->env) || z->env->is_sealed) {
+    if (ctid_is_in_definition(z->env) || z->env->is_new_view || z->env->is_sealed) {
         return false;
     }
     return e->kind == EXPR_COLUMN ? z->q->ndeps > 0 && z->q->vars[e->index].table_oid == 0
@@ -267,13 +241,9 @@ struct expr *ctid_guard_argument(struct analyzer *z, struct expr *e, const struc
 
 /* ---- values that meet ---- */
 
-bool ctid_have_same_key(const struct analyzer *z, const struct expr *x, const struct expr *y)
+bool ctid_have_same_key(const struct expr *x, const struct expr *y)
 {
-    type_oid left = key_type(z, x), right = key_type(z, y);
-    if (left == TYPE_RECORD && right == TYPE_RECORD) { /* The typmod tells the fields. */
-        return x->typmod == y->typmod || x->typmod < 0 || y->typmod < 0;
-    }
-    return left == right || (type_is_integer(left) && type_is_integer(right));
+    return x->typmod == y->typmod || x->typmod < 0 || y->typmod < 0; /* It tells the fields. */
 }
 
 type_oid ctid_meet(struct analyzer *z, int n, struct expr **es)
@@ -290,13 +260,8 @@ type_oid ctid_meet(struct analyzer *z, int n, struct expr **es)
     bool needs_addresses = false;
     for (int i = 0; i < n; i++) {
         const struct expr *e = es[i];
-        if (query_ctid(z->q, e) == mark) {
-            needs_addresses |= !ctid_have_same_key(z, first, e);
-        } else if (is_address(z, e, mark)) {
-            needs_addresses = true;
-        } else if (e->kind != EXPR_CONST || e->type != TYPE_UNKNOWN || !e->value.is_null) {
-            return 0; /* They meet a key. */
-        }
+        bool is_null = e->kind == EXPR_CONST && e->type == TYPE_UNKNOWN && e->value.is_null;
+        needs_addresses |= query_ctid(z->q, e) == mark ? !ctid_have_same_key(first, e) : !is_null;
     }
     for (int i = 0; i < n && needs_addresses; i++) {
         es[i] = ctid_as_address(z, es[i]);
@@ -347,32 +312,9 @@ type_oid ctid_meet_results(struct analyzer *z, struct block *left, struct block 
     return mark;
 }
 
-type_oid ctid_gather_result(struct analyzer *z, struct block *b)
-{
-    const struct var *v = &z->q->vars[b->outs[0]];
-    if (v->ctid == TYPE_TID && type_element(v->type) != 0) {
-        give_result(z, b, 0);
-    }
-    return z->q->vars[b->outs[0]].ctid != 0 ? TYPE_TID_ARRAY : 0;
-}
-
-/* In SELECT ctid, id both columns are one var. */
-static bool is_also_unmarked(const struct block *b, const type_oid *marks, int i)
-{
-    for (int k = 0; k < b->nouts; k++) {
-        if (marks[k] == 0 && b->outs[k] == b->outs[i]) {
-            return true;
-        }
-    }
-    return false;
-}
-
 void ctid_mark_results(struct analyzer *z, struct block *b, const type_oid *marks)
 {
     for (int i = 0; i < b->nouts; i++) {
-        if (marks[i] != 0 && is_also_unmarked(b, marks, i)) {
-            replace_result(z, b, i, query_column(z->q, b->outs[i]));
-        }
         z->q->vars[b->outs[i]].ctid = marks[i];
     }
 }
@@ -383,67 +325,16 @@ static bool gives_addresses(const struct analyzer *z)
     return z->env->variables == NULL || z->env->variables->analyzed == NULL;
 }
 
-/* RETURNING hands the new version to its writer, and postgres_fdw locks the rows that it writes. */
-static void settle_version(struct analyzer *z, struct expr *address)
-{
-    if (address->nargs > 1 && (z->q->dml != nullptr || z->q->has_locks)) {
-        call_append(z, address, expr_const(z->a, TYPE_BOOL, datum_bool(true)));
-    }
-}
-
-static void give_with_version(struct analyzer *z, struct block *b, int i)
-{
-    struct expr *address = ctid_as_address(z, query_column(z->q, b->outs[i]));
-    ctid_append_version_of_result(z, b->rel, b->outs[i], address);
-    settle_version(z, address);
-    replace_result(z, b, i, address);
-}
-
-/* SELECT (SELECT ctid ...) and SELECT ARRAY(SELECT ctid ...), which is how PL/pgSQL computes an
- * assignment, return every row of the sub-select. So that can give the addresses, with their versions. */
-static bool give_in_subselect(struct analyzer *z, struct block *b)
-{
-    struct rel *top = b->rel;
-    if (b->nouts != 1 || top->kind != REL_PROJECT || top->left->kind != REL_ONE ||
-        top->nexprs != 1) {
-        return false;
-    }
-    struct expr *e = top->exprs[0];
-    if (e->kind != EXPR_SUBPLAN || (e->subkind != SUBPLAN_SCALAR && e->subkind != SUBPLAN_ARRAY)) {
-        return false;
-    }
-    struct subplan *sp = z->q->subplans[e->index];
-    if (z->q->vars[sp->outs[0]].ctid != TYPE_TID) {
-        return false;
-    }
-    struct block inner = {.rel = sp->rel, .nouts = 1, .outs = sp->outs, .names = &sp->name};
-    give_with_version(z, &inner, 0);
-    sp->rel = inner.rel;
-    sp->outs = inner.outs;
-    e->type = z->q->vars[b->outs[0]].ctid;
-    e->typmod = -1;
-    e->domain = e->collation = 0;
-    b->outs[0] = top->vars[0] = query_var_of(z->q, b->names[0], e);
-    return true;
-}
-
 void ctid_give_results(struct analyzer *z, struct block *b)
 {
     for (int i = 0; i < b->nouts && gives_addresses(z); i++) {
-        if (z->q->vars[b->outs[i]].ctid != 0 && !give_in_subselect(z, b)) {
-            give_with_version(z, b, i);
-        }
+        give_result(z, b, i);
     }
 }
 
 void ctid_give_returning(struct analyzer *z, struct dml *d)
 {
     for (int i = 0; i < d->nreturning && gives_addresses(z); i++) {
-        struct expr *key = d->returning[i];
-        d->returning[i] = ctid_as_address(z, key);
-        if (query_ctid(z->q, key) == TYPE_TID) {
-            ctid_append_version_of_target(z, key, d->returning[i]);
-            settle_version(z, d->returning[i]);
-        }
+        d->returning[i] = ctid_as_address(z, d->returning[i]);
     }
 }

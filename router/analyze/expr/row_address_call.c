@@ -59,7 +59,7 @@ static struct resolved try_resolve(struct analyzer *z, const struct call_args *c
     return r;
 }
 
-bool ctid_only_counts(const char *name)
+static bool only_counts(const char *name)
 {
     static const char *const names[] = {"count",       "cardinality", "array_length", "array_lower",
                                         "array_upper", "num_nulls",   "num_nonnulls", "pg_typeof"};
@@ -81,7 +81,7 @@ static bool passes_keys(const struct analyzer *z, const struct call_args *c,
     for (int i = 0; i < c->n && passes; i++) {
         const struct expr *e = c->args[i];
         if (query_ctid(z->q, e) != 0) {
-            passes = ctid_have_same_key(z, first, e);
+            passes = ctid_have_same_key(first, e);
         } else if (with_tids->want[i] == TYPE_TID || with_tids->want[i] == TYPE_TID_ARRAY) {
             passes = e->kind == EXPR_CONST && e->type == TYPE_UNKNOWN && e->value.is_null;
         }
@@ -89,35 +89,19 @@ static bool passes_keys(const struct analyzer *z, const struct call_args *c,
     return passes;
 }
 
-/* As in lag(ctid, 1, '0'), where the literal is a key. */
-static bool has_literal_key(struct analyzer *z, const struct call_args *c,
-                            const struct resolved *with_tids)
-{
-    for (int i = 0; i < c->n; i++) {
-        const struct expr *e = c->args[i];
-        type_oid want = with_tids->want[i];
-        if ((want == TYPE_TID || want == TYPE_TID_ARRAY) && e->type == TYPE_UNKNOWN &&
-            e->kind == EXPR_CONST && !e->value.is_null && !is_address(z, e, want)) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* min() and max() go by the keys, as ORDER BY does. Types such as uuid have neither, but arrays do. */
+/* min() and max() go by the keys, as ORDER BY does. Records have neither, but arrays do. */
 static struct ctid_call begin_extreme(struct analyzer *z, struct call_args *io)
 {
     struct expr *key = io->args[0];
     struct ctid_call call = {.mark = query_ctid(z->q, key), .type = key->type};
-    struct resolved own = try_resolve(z, io, false);
-    call.is_wrapped = own.f == NULL || (own.result != key->type && own.result != TYPE_TEXT);
+    call.is_wrapped = call.mark == TYPE_TID;
     if (call.is_wrapped) {
         key = ctid_as_key(z, key);
         struct expr *array = expr_bool(z->a, EXPR_ARRAY, 1, &key);
         struct expr *is_there = expr_bool(z->a, EXPR_IS_NULL, 1, &key);
         is_there->negate = true;
         io->args[0] = expr_bool(z->a, EXPR_CASE, 2, (struct expr *[]){is_there, array});
-        io->types[0] = io->args[0]->type = array->type = type_array(key->type);
+        io->types[0] = io->args[0]->type = array->type = TYPE_RECORD_ARRAY;
     }
     return call;
 }
@@ -126,22 +110,18 @@ void ctid_call_begin(struct analyzer *z, const PgQuery__FuncCall *fc, struct cal
                      struct ctid_call *out)
 {
     const struct expr *first = first_marked(z, io);
-    if (first == NULL || ctid_only_counts(io->name)) {
+    if (first == NULL || only_counts(io->name)) {
         return;
     }
     struct resolved with_tids = try_resolve(z, io, true);
-    if (with_tids.f == NULL || has_literal_key(z, io, &with_tids)) {
-        return;
-    }
-    if (io->n == 1 && (strcmp(io->name, "min") == 0 || strcmp(io->name, "max") == 0)) {
+    bool is_extreme = io->n == 1 && (strcmp(io->name, "min") == 0 || strcmp(io->name, "max") == 0);
+    if (with_tids.f != NULL && is_extreme) {
         *out = begin_extreme(z, io);
         return;
     }
-    type_oid key = query_ctid(z->q, first) == TYPE_TID ? first->type : type_element(first->type);
-    type_oid wanted = with_tids.result == TYPE_TID ? key : type_array(key);
+    type_oid wanted = with_tids.result == TYPE_TID ? TYPE_RECORD : TYPE_RECORD_ARRAY;
     bool is_bare_record = fc == z->from_call && wanted == TYPE_RECORD; /* It would need a list. */
-    if (passes_keys(z, io, &with_tids) && !is_bare_record &&
-        (type_element(key) == 0 || with_tids.result == TYPE_TID)) {
+    if (with_tids.f != NULL && passes_keys(z, io, &with_tids) && !is_bare_record) {
         struct resolved own = try_resolve(z, io, false);
         if (own.f != NULL && own.result == wanted) {
             *out = (struct ctid_call){.mark = with_tids.result, .type = wanted};

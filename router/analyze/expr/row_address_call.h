@@ -1,6 +1,6 @@
 /*
- * ctid as an argument of a function (row_address.h). If a function of that name takes a tid, it gets
- * the address, unless it only counts its arguments or passes them on. Otherwise it gets the key.
+ * ctid as an argument of a function (row_address.h). A function gets the address,
+ * unless it only counts its arguments or passes them on.
  */
 #ifndef ROUTER_ANALYZE_ROW_ADDRESS_CALL_H
 #define ROUTER_ANALYZE_ROW_ADDRESS_CALL_H
@@ -9,9 +9,6 @@
 
 /* Whether a user's routine takes the addresses. If so, they replace the keys in *io. */
 bool ctid_finds_routine(struct analyzer *z, struct call_args *io, struct routine_match *out);
-
-/* Whether the result of this built-in function tells nothing of the values of its arguments. */
-bool ctid_only_counts(const char *name);
 
 /* What is to be done with the result of a built-in function that has been given keys. */
 struct ctid_call {

@@ -16,10 +16,6 @@ struct status *ctid_any(struct analyzer *z, const char *op, struct expr *left, s
 struct status *ctid_in(struct analyzer *z, int n, struct expr **args, bool negate, int location,
                        struct expr **out) STATUS_MUST_CHECK;
 
-/* The rows that this WHERE of an UPDATE or DELETE, which may be NULL, is to filter. In PostgreSQL a row that is
- * updated while the statement waits for it no longer has the ctid that a sub-select has read. */
-struct rel *ctid_rows_to_test(struct analyzer *z, struct rel *rows, const struct expr *cond);
-
 /* Whether the condition looks for addresses whose keys the session may not know. */
 bool ctid_may_scan(const struct expr *cond);
 

@@ -241,7 +241,7 @@ static struct status *array_assign(struct analyzer *z, struct scope *sc,
         TRY(part_assign(z, sc, rt, taken, element, value, &value));
     }
     type_oid want = s.is_slice ? array->type : type_element(array->type);
-    value = ctid_for_cast(z, value, want, CAST_ASSIGNMENT);
+    value = ctid_for_cast(z, value, want);
     TRY(check_assigned(z, rt, value->type, want));
     int count = s.is_slice ? 2 * s.n : s.n, n = 2;
     struct expr **args = ARENA_ARRAY(z->a, struct expr *, 3 + count);

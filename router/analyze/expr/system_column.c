@@ -3,8 +3,7 @@
  * applications ask them for:
  *
  *   tableoid  the table
- *   ctid      what tells the row from all others of its table: the primary key, declared or hidden.
- *             row_address.h makes a tid of it
+ *   ctid      the primary key, declared or hidden, and the version. row_address.h makes a tid of them
  *   xmin      the version of the row: a hash of its stored bytes (row_version() in sql/codec.h)
  *   xmax      in RETURNING of an INSERT: 0, unless ON CONFLICT has updated the row
  *
@@ -19,7 +18,6 @@
 #include "record.h"
 #include "router/router.h"
 #include "row_address.h"
-#include "row_address_version.h"
 
 bool has_system_column(const struct nsitem *it, const char *name)
 {
@@ -97,19 +95,6 @@ static bool has_row_key(const Sherd__V1__TableDesc *t)
            (family_of(t) == NULL && !t->hidden_primary_key && !t->indexes[0]->is_incomplete);
 }
 
-static struct expr *row_key(struct analyzer *z, struct scope *sc, struct scope *owner,
-                            const struct nsitem *it)
-{
-    size_t n = it->table->indexes[0]->n_columns;
-    struct expr **fields = ARENA_ARRAY(z->a, struct expr *, n);
-    const char **names = ARENA_ARRAY(z->a, const char *, n);
-    for (size_t i = 0; i < n; i++) {
-        fields[i] = key_column(z, sc, owner, it, i);
-        names[i] = z->q->vars[fields[i]->index].name;
-    }
-    return n == 1 ? fields[0] : of_row(z, fields[0], record_make(z, (int)n, fields, names, -1));
-}
-
 /* The var is no column of the row: whoever writes the row sets its slot. */
 static struct expr *was_updated(struct analyzer *z, struct scope *sc, struct scope *owner)
 {
@@ -136,7 +121,9 @@ static bool is_in_definition(const struct analyzer *z)
     return env->view != NULL || (env->literals != NULL && env->literals->binds_calls);
 }
 
-int table_version_var(struct analyzer *z, struct rel *table)
+/* The scan of the table gets one more column. */
+static struct expr *version_column(struct analyzer *z, struct scope *sc, struct scope *owner,
+                                   struct rel *table)
 {
     int var = version_var(table->col_vars, table->table);
     if (var < 0) {
@@ -144,25 +131,35 @@ int table_version_var(struct analyzer *z, struct rel *table)
         z->q->vars[var].table = table;
         z->q->vars[var].ordinal = (int)table->table->n_columns;
     }
-    return var;
-}
-
-/* The scan of the table gets one more column. */
-static struct status *row_version_of(struct analyzer *z, struct scope *sc, struct scope *owner,
-                                     const struct nsitem *it, struct expr **out)
-{
-    struct rel *table = it->rel;
-    int var = table_version_var(z, table);
     if (!rel_has_var(table, var)) {
         rel_pass_up(z, table, var);
     }
-    bool has_unread = false;
-    for (int i = 0; i < table->nvars; i++) { /* The hash tells about all columns, so it needs SELECT on them. */
-        struct var *v = &z->q->vars[table->vars[i]];
-        has_unread |= v->reads++ == 0 && table->vars[i] != var &&
-                      column_is_visible(table->table, table->table->columns[v->ordinal]);
+    scope_outer(z, sc, owner, var);
+    return query_column(z->q, var);
+}
+
+static bool has_unread_column(const struct query *q, const struct rel *table)
+{
+    bool has = false;
+    for (size_t i = 0; i < table->table->n_columns && !has; i++) {
+        has = column_is_visible(table->table, table->table->columns[i]) &&
+              q->vars[table->col_vars[i]].reads == 0;
     }
-    if (has_unread && is_in_definition(z)) {
+    return has;
+}
+
+/* The version is a hash that tells about all columns, so it needs SELECT on them. */
+static void read_all_columns(struct query *q, const struct rel *table)
+{
+    for (int i = 0; i < table->nvars; i++) {
+        q->vars[table->vars[i]].reads++;
+    }
+}
+
+static struct status *row_version_of(struct analyzer *z, struct scope *sc, struct scope *owner,
+                                     const struct nsitem *it, struct expr **out)
+{
+    if (has_unread_column(z->q, it->rel) && is_in_definition(z)) {
         struct status *st = status_new(
             UNSUPPORTED, "a definition cannot use xmin without all columns of \"%s\"", it->name);
         st = status_detail(st, "xmin is a hash of the row, so whoever reads it can test guesses "
@@ -170,8 +167,44 @@ static struct status *row_version_of(struct analyzer *z, struct scope *sc, struc
         TRY(refuse_use(z->env,
                        status_hint(st, "List xmin after all columns, or use a version column.")));
     }
-    scope_outer(z, sc, owner, var);
-    *out = query_column(z->q, var);
+    *out = version_column(z, sc, owner, it->rel);
+    read_all_columns(z->q, it->rel);
+    return NULL;
+}
+
+/* The address in a definition. Unless that shows all columns, its reader needs SELECT on the table. */
+static struct status *stored_address(struct analyzer *z, const struct rel *table, struct expr **io)
+{
+    struct expr *args[] = {*io, NULL};
+    if (has_unread_column(z->q, table)) {
+        struct expr *asked[] = {expr_const(z->a, TYPE_OID, datum_int(table->table->id)),
+                                expr_const(z->a, TYPE_TEXT, datum_bytes(slice_str("SELECT")))};
+        TRY(IMPLIED(z, make_call(z, "has_table_privilege", 2, asked, -1, &args[1])));
+    }
+    *io = address_expr(z, ADDRESS_GIVE, TYPE_TID, args[1] != NULL ? 2 : 1, args);
+    return NULL;
+}
+
+static struct status *ctid_of(struct analyzer *z, struct scope *sc, struct scope *owner,
+                              const struct nsitem *it, struct expr **out)
+{
+    int n = (int)it->table->indexes[0]->n_columns;
+    struct expr **columns = ARENA_ARRAY(z->a, struct expr *, n);
+    const char **names = ARENA_ARRAY(z->a, const char *, n);
+    for (int i = 0; i < n; i++) {
+        columns[i] = key_column(z, sc, owner, it, (size_t)i);
+        names[i] = z->q->vars[columns[i]->index].name;
+    }
+    bool is_stored = ctid_is_in_definition(z->env);
+    if (is_stored && !z->is_in_tid_cast) {
+        *out = n == 1 ? columns[0] : of_row(z, columns[0], record_make(z, n, columns, names, -1));
+        return NULL;
+    }
+    *out = ctid_make(z, n, columns, names, version_column(z, sc, owner, it->rel));
+    if (z->is_in_tid_cast && (is_stored || z->env->is_new_view)) {
+        return stored_address(z, it->rel, out);
+    }
+    read_all_columns(z->q, it->rel);
     return NULL;
 }
 
@@ -180,7 +213,7 @@ struct status *system_column(struct analyzer *z, struct scope *sc, struct scope 
                              struct expr **out)
 {
     const Sherd__V1__TableDesc *t = it->table;
-    if (it->has_no_version && name[0] == 'x') {
+    if (it->has_no_version && strcmp(name, "tableoid") != 0) {
         return unsupported(z, location, "system column \"%s\" of \"%s\" in this statement", name,
                            it->name);
     }
@@ -198,8 +231,7 @@ struct status *system_column(struct analyzer *z, struct scope *sc, struct scope 
             of_row(z, key_column(z, sc, owner, it, 0),
                    expr_const(z->a, TYPE_OID, datum_int(t != NULL ? t->id : it->rel->system->oid)));
     } else if (strcmp(name, "ctid") == 0 && t != NULL && has_row_key(t)) {
-        *out = row_key(z, sc, owner, it);
-        ctid_mark(z, *out);
+        TRY(ctid_of(z, sc, owner, it, out));
     } else if (strcmp(name, "xmin") == 0 && t != NULL) {
         TRY(at(z, row_version_of(z, sc, owner, it, out), location));
     } else if (strcmp(name, "xmin") == 0 && system_table_by_oid(it->rel->system->oid) != NULL &&

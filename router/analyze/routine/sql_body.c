@@ -126,7 +126,7 @@ static struct status *cast_scalar(struct analyzer *z, const struct routine *r,
     if (io->n != 1) {
         return mismatch(z->env->io, r, "Final statement must return exactly one column.");
     }
-    io->exprs[0] = ctid_for_cast(z, io->exprs[0], r->result.type, CAST_ASSIGNMENT);
+    io->exprs[0] = ctid_for_cast(z, io->exprs[0], r->result.type);
     /* For the row of a system relation, is_whole_row() has found the conversion. */
     bool is_system_row = type_is_system_row(io->exprs[0]->type) && type_is_row(r->result.type);
     if (!is_system_row && !cast_exists(io->exprs[0]->type, r->result.type, CAST_ASSIGNMENT)) {
@@ -149,7 +149,7 @@ static struct status *cast_fields(struct analyzer *z, const struct routine *r,
         if (used == io->n) {
             return mismatch(z->env->io, r, "Final statement returns too few columns.");
         }
-        io->exprs[used] = ctid_for_cast(z, io->exprs[used], field->type, CAST_ASSIGNMENT);
+        io->exprs[used] = ctid_for_cast(z, io->exprs[used], field->type);
         type_oid type = io->exprs[used]->type;
         if (!cast_exists(type, field->type, CAST_ASSIGNMENT)) {
             return mismatch(

@@ -453,7 +453,8 @@ static struct status *set_of_records(struct evaluation *x, const struct key_cond
     }
     struct composite record;
     TRY(composite_read(x->eval.arena, records, &record));
-    if (record.n != c->nfields) {
+    bool has_version = record.n > 0 && record.types[record.n - 1] == TYPE_XID; /* of a ctid */
+    if (record.n - has_version != c->nfields) {
         return status_sql(INVALID, "42804",
                           "cannot compare record types with different numbers of columns");
     }

@@ -22,14 +22,19 @@ struct status *own_xmin(struct run *r, uint32_t *out)
 struct status *stored_xmin(struct run *r, const Sherd__V1__TableDesc *t, const struct datum *row,
                            uint32_t *out)
 {
-    SCOPED_ARENA(a);
     SCOPED_BUF(key);
     bool is_own = false;
     TRY(table_index_key(t, t->indexes[0], row, &key));
     TRY(txn_has_written_key(r->f, r->x->txn, buf_slice(&key), t->id, t->version, &is_own));
-    if (is_own) {
-        return own_xmin(r, out);
-    }
+    return is_own ? own_xmin(r, out) : stored_version(r, t, row, out);
+}
+
+struct status *stored_version(struct run *r, const Sherd__V1__TableDesc *t, const struct datum *row,
+                              uint32_t *out)
+{
+    SCOPED_ARENA(a);
+    SCOPED_BUF(key);
+    TRY(table_index_key(t, t->indexes[0], row, &key));
     struct fragment fr = point_read(a, t, buf_slice(&key), (int)t->n_columns);
     fr.row_columns[fr.nrow_columns++] =
         (struct row_column){.type = TYPE_XID, .typmod = -1, .is_version = true};
@@ -40,4 +45,18 @@ struct status *stored_xmin(struct run *r, const Sherd__V1__TableDesc *t, const s
     }
     *out = (uint32_t)rows.b[0]->cols[0][0].i;
     return NULL;
+}
+
+uint32_t written_version(const struct run *r, const Sherd__V1__TableDesc *t,
+                         const struct datum *row, bool is_update)
+{
+    SCOPED_ARENA(a);
+    SCOPED_BUF(bytes);
+    int n = 0;
+    const struct row_column *columns = table_row_columns(a, t, &n);
+    row_encode(&bytes, columns, n, row);
+    if (is_update) {
+        row_put_stamp(&bytes, (uint64_t)r->x->txn_now_us);
+    }
+    return row_version(buf_slice(&bytes));
 }

@@ -115,7 +115,7 @@ static struct status *call_triggers(struct pipeline *p, struct row_change *c,
             continue;
         }
         TRY(triggers_firing(r, all, t, e.event, NULL, &firing, NULL));
-        TRY(firing_old_xmin(r, firing, e.old_row, &e.old_xmin));
+        TRY(firing_old_ids(r, firing, e.old_row, &e.old_ids));
         TRY(firing_call(r, a, firing, &e, &result));
         if (result == NULL) {
             c->is_skipped = true;

@@ -13,11 +13,11 @@
 #include "row_xmin.h"
 #include "schema/change.h"
 
-/* Whether the text has xmin after a dot, and not only in a name such as st_xmin. */
-static bool names_xmin(const char *body)
+/* Whether the text has this name after a dot, and not only in another such as st_xmin. */
+static bool names_field(const char *body, const char *name)
 {
     for (const char *dot = strchr(body, '.'); dot != NULL; dot = strchr(dot + 1, '.')) {
-        if (strncasecmp(dot + 1 + strspn(dot + 1, " \t\r\n\""), "xmin", strlen("xmin")) == 0) {
+        if (strncasecmp(dot + 1 + strspn(dot + 1, " \t\r\n\""), name, strlen(name)) == 0) {
             return true;
         }
     }
@@ -45,8 +45,10 @@ struct status *firing_create(struct run *r, struct arena *a, const Sherd__V1__Ta
     }
     if (desc != NULL) {
         TRY(routine_bind(env, a, desc, NULL, &firing->routine));
-        firing->reads_xmin = (trigger->flags & (TRIGGER_ROW | TRIGGER_INSTEAD)) == TRIGGER_ROW &&
-                             env->hooks != NULL && names_xmin(desc->body);
+        bool has_rows =
+            (trigger->flags & (TRIGGER_ROW | TRIGGER_INSTEAD)) == TRIGGER_ROW && env->hooks != NULL;
+        firing->reads_xmin = has_rows && names_field(desc->body, "xmin");
+        firing->reads_ctid = has_rows && names_field(desc->body, "ctid");
     }
     *out = firing;
     return NULL;
@@ -156,10 +158,12 @@ static struct status *call_with_present_columns(struct run *r, struct firing *fi
     return trigger_wants_result(d) && d->result != NULL ? check_result(d, origin) : NULL;
 }
 
-struct status *firing_old_xmin(struct run *r, const struct firing *firing,
-                               const struct datum *old_row, uint32_t *out)
+struct status *firing_old_ids(struct run *r, const struct firing *firing,
+                              const struct datum *old_row, struct row_ids *out)
 {
-    return firing->reads_xmin && old_row != NULL ? stored_xmin(r, firing->data.table, old_row, out)
+    const Sherd__V1__TableDesc *t = firing->data.table;
+    TRY(firing->reads_xmin && old_row != NULL ? stored_xmin(r, t, old_row, &out->xmin) : NULL);
+    return firing->reads_ctid && old_row != NULL ? stored_version(r, t, old_row, &out->version)
                                                  : NULL;
 }
 
@@ -172,9 +176,12 @@ struct status *firing_call(struct run *r, struct arena *a, struct firing *firing
     d.new_row = e->new_row;
     d.transitions = e->transitions;
     d.arena = a;
-    d.old_xmin = e->old_xmin;
-    if (firing->reads_xmin && (d.trigger->flags & TRIGGER_BEFORE) == 0) {
-        TRY(own_xmin(r, &d.new_xmin));
+    d.old_ids = e->old_ids;
+    bool is_after = (d.trigger->flags & TRIGGER_BEFORE) == 0;
+    TRY(is_after && firing->reads_xmin ? own_xmin(r, &d.new_ids.xmin) : NULL);
+    if (is_after && firing->reads_ctid && e->new_row != NULL &&
+        (e->origin == NULL || row_origin_matches(e->origin, d.table))) {
+        d.new_ids.version = written_version(r, d.table, e->new_row, e->event == TRIGGER_UPDATE);
     }
     struct loop *loop = fiber_loop(r->f);
     uint64_t began_ns = firing->label != NULL ? loop_clock_ns(loop) : 0;

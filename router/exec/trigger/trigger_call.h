@@ -25,7 +25,7 @@ struct firing {
     struct key_form *form;         /* of rows in the queue; made when it is needed */
     uint64_t calls, ns;
     const char *label, *table_label; /* names for EXPLAIN ANALYZE, which outlives the descriptors */
-    bool reads_xmin;                 /* the word occurs in the function's body (row_xmin.h) */
+    bool reads_xmin, reads_ctid;     /* the word occurs in the function's body (row_xmin.h) */
     const struct row_origin *origin; /* shared by its deferred events; made when it is needed */
 };
 
@@ -40,7 +40,7 @@ struct trigger_event {
     const struct datum *old_row, *new_row;
     struct transition_tables *transitions;
     uint32_t role; /* that the function runs as; 0: the current one */
-    uint32_t old_xmin;
+    struct row_ids old_ids;
     const struct row_origin *origin; /* of a deferred event's rows; else NULL */
 };
 
@@ -48,9 +48,9 @@ struct trigger_event {
 struct status *trigger_applies(struct run *r, struct arena *a, const struct table_triggers *all,
                                const struct planned_trigger *trigger, const struct trigger_event *e,
                                bool *out) STATUS_MUST_CHECK;
-/* Computes trigger_event.old_xmin if the function may need it. The change must not have been sent yet. */
-struct status *firing_old_xmin(struct run *r, const struct firing *firing,
-                               const struct datum *old_row, uint32_t *out) STATUS_MUST_CHECK;
+/* Computes trigger_event.old_ids if the function may need them. The change must not have been sent yet. */
+struct status *firing_old_ids(struct run *r, const struct firing *firing,
+                              const struct datum *old_row, struct row_ids *out) STATUS_MUST_CHECK;
 /* *out is the returned row, which is valid as long as `a` and the rows of the event, or NULL. */
 struct status *firing_call(struct run *r, struct arena *a, struct firing *firing,
                            const struct trigger_event *e,

@@ -14,7 +14,8 @@
 
 struct deferred_event {
     uint32_t table_id, trigger_oid, constraint_oid;
-    uint32_t event, old_xmin;
+    uint32_t event;
+    struct row_ids old_ids;
     Sherd__V1__Deferral deferral;
     uint64_t fired_in; /* the value of deferred.judgements; 0 while it is pending */
     const struct datum *old_row, *new_row;
@@ -52,7 +53,7 @@ static struct status *add_event(struct deferred *q, struct firing *firing,
                                   .trigger_oid = d->trigger->oid,
                                   .constraint_oid = d->trigger->constraint_oid,
                                   .event = e->event,
-                                  .old_xmin = e->old_xmin,
+                                  .old_ids = e->old_ids,
                                   .deferral = d->trigger->deferral,
                                   .origin = firing->origin};
     TRY(keep_row(a, d->table, e->old_row, &kept.old_row));
@@ -132,7 +133,7 @@ static struct status *fire_due(struct run *r, enum deferred_when when, int first
             const struct trigger_event e = {.event = kept.event,
                                             .old_row = kept.old_row,
                                             .new_row = kept.new_row,
-                                            .old_xmin = kept.old_xmin,
+                                            .old_ids = kept.old_ids,
                                             .origin = kept.origin};
             TRY(firing_call(r, a, firing, &e, &ignored));
         }

@@ -89,7 +89,7 @@ struct status *triggers_firing(struct run *r, const struct table_triggers *all,
 /* ---- queued events ----
  *
  *   source (4 bytes) | table_change.ends (8 bytes)                  of a statement trigger
- *   source (4 bytes) | OLD.xmin (4 bytes) | length (4 bytes) | old row | new row   of a row trigger
+ *   source (4 bytes) | old_ids (8 bytes) | length (4 bytes) | old row | new row   of a row trigger
  */
 
 static struct status *queue_event(struct pipeline *p, const struct table_triggers *all,
@@ -116,9 +116,10 @@ static struct status *queue_event(struct pipeline *p, const struct table_trigger
     if (firing->form == NULL) {
         firing->form = key_form_create(state->arena, all->table, all->table->n_columns, NULL);
     }
-    uint32_t old_xmin = 0;
-    TRY(firing_old_xmin(r, firing, e->old_row, &old_xmin));
-    buf_put_u32(state->event, old_xmin);
+    struct row_ids old_ids = {};
+    TRY(firing_old_ids(r, firing, e->old_row, &old_ids));
+    buf_put_u32(state->event, old_ids.xmin);
+    buf_put_u32(state->event, old_ids.version);
     struct slice old_row = {0};
     if (e->old_row != NULL) {
         old_row = key_form_pack(firing->form, e->old_row, state->row);
@@ -155,8 +156,8 @@ struct status *triggers_fire(struct run *r, struct arena *a, struct slice event)
     struct slice rest = slice_make(event.data + 4, event.len - 4);
     struct trigger_event e = {.event = source.event};
     if ((desc->flags & TRIGGER_ROW) != 0) {
-        e.old_xmin = get_u32(rest.data);
-        TRY(read_rows(source.firing, a, slice_make(rest.data + 4, rest.len - 4), &e));
+        e.old_ids = (struct row_ids){get_u32(rest.data), get_u32(rest.data + 4)};
+        TRY(read_rows(source.firing, a, slice_make(rest.data + 8, rest.len - 8), &e));
     } else if (get_u64(rest.data) != source.change->ends) {
         return NULL;
     }

@@ -22,6 +22,12 @@ enum {
     TRIGGER_INSTEAD = 64,
 };
 
+/* For the system columns of OLD or NEW (exec/trigger/row_xmin.h). Each is 0 unless the function needs it. */
+struct row_ids {
+    uint32_t xmin;
+    uint32_t version; /* a part of its ctid */
+};
+
 /* One firing of a trigger on a table or a view. The inputs are valid until the function returns. */
 struct trigger_data {
     const Sherd__V1__TriggerDesc *trigger; /* TG_NAME, TG_NARGS, TG_ARGV */
@@ -44,7 +50,7 @@ struct trigger_data {
     const struct datum *result;
     struct arena *arena;
 
-    uint32_t old_xmin, new_xmin; /* exec/trigger/row_xmin.h; 0 unless the function names xmin */
+    struct row_ids old_ids, new_ids;
 };
 
 /* A row of pg_event_trigger_ddl_commands() or pg_event_trigger_dropped_objects(). */

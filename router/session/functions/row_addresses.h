@@ -1,20 +1,16 @@
 /*
- * The addresses of rows: the tids that stand for primary keys (analyze/expr/row_address.h).
+ * The addresses of rows: the tids that stand for a primary key and a version (analyze/expr/row_address.h).
  *
- * An address follows from the key alone, so it is the same in all sessions and on all nodes.
+ * An address is 47 bits of the SHA-256 of both, so it is the same in all sessions and on all nodes, and
+ * an update changes it. It lies in the blocks 2^31 to 2^32 - 2. The offset is never 0, which clients
+ * take for "no row".
  *
- *   blocks 0 to 2^30 - 1         the integers from 1 upwards: 1 is (0,1)
- *   blocks 2^30 to 2^31 - 1      the integers from 0 downwards
- *   blocks 2^31 to 2^32 - 2      any other key, by 47 bits of its SHA-256
+ * A hash cannot be turned back into its key, so a session keeps the keys of the latest addresses that it
+ * has given out in its *address book*. A statement finds the row of another address by a scan. An
+ * address under which the session has met two keys is refused.
  *
- * The offset is never 0, which clients take for "no row". A hash cannot be turned back into its key,
- * so a session keeps the keys of the latest hashes that it has given out in its *address book*.
- * A statement finds the row of another address by a scan. An address under which the session has met
- * two keys is refused.
- *
- * Three uses rest on PostgreSQL's physical addresses. A range that ends at a block, and an address that
- * is taken apart into block and offset, are refused. A statement that finds a row by its address
- * is refused unless the row is known to be unchanged: by the version in the book, or by a comparison of xmin.
+ * Two uses rest on PostgreSQL's physical addresses, and are refused: a range that ends at a block, and
+ * an address that is taken apart into block and offset.
  */
 #ifndef ROUTER_SESSION_ROW_ADDRESSES_H
 #define ROUTER_SESSION_ROW_ADDRESSES_H

@@ -8,15 +8,24 @@ INSERT INTO n VALUES (1, 1), (2, 2), (3, 3)
 INSERT INTO s VALUES ('a', 1), ('b', 2), ('(0,1)', 3)
 INSERT INTO two VALUES ('a', 1, 1), ('a', 2, 2), ('b', 1, 3)
 INSERT INTO heap VALUES (1), (2), (3)
-SELECT ctid, id FROM n GROUP BY ctid, id ORDER BY 2
-SELECT ctid, id, ctid::text AS shown, pg_typeof(ctid) FROM n ORDER BY ctid
-SELECT id FROM n WHERE ctid IN ('(0,1)', '(0,3)', '(0,0)', NULL)
-SELECT id FROM n WHERE ctid NOT IN ('(0,1)', '(0,3)')
-SELECT id, ctid = ANY ('{"(0,2)",NULL}'), '(0,2)' < ctid, ctid <> '(0,2)', ctid = NULL::tid FROM n
-SELECT id FROM n WHERE ctid = currtid2('n', '(0,2)')
+SELECT id, pg_typeof(ctid) FROM n ORDER BY ctid
+SELECT id, ctid IS NULL FROM n GROUP BY ctid, id ORDER BY 1
+SELECT id, ctid IS NULL FROM n GROUP BY id ORDER BY 1
+SELECT id, ctid = ANY ('{"(0,9)",NULL}'), '(0,0)' < ctid, ctid NOT IN ('(0,0)', '(0,9)'), ctid = NULL::tid FROM n
 SELECT currtid2('none', '(0,2)')
-SELECT min(ctid), max(ctid), (SELECT ctid FROM n WHERE id = 2) FROM n
-WITH w AS (SELECT ctid AS c, id FROM n) SELECT * FROM w, w x WHERE w.c = x.c
+WITH w AS (SELECT ctid AS c, id FROM n) SELECT w.id, x.id FROM w, w x WHERE w.c = x.c
+-- It is no key.
+SELECT ctid + 1 FROM n
+SELECT ctid::bigint FROM n
+SELECT sum(ctid) FROM n
+SELECT coalesce(ctid, 0) FROM n
+SELECT FROM n WHERE ctid = 1
+SELECT FROM n WHERE ctid IN ('1', '2')
+SELECT FROM s WHERE ctid = 'a'::text
+SELECT FROM s WHERE ctid = ANY ('{a}'::text[])
+SELECT FROM n WHERE id IN (SELECT ctid FROM n)
+SELECT ctid FROM n UNION SELECT 1
+INSERT INTO heap SELECT ctid FROM n
 SELECT ctid, * FROM s WHERE false
 SELECT * FROM (SELECT ctid, * FROM two) x WHERE false
 UPDATE heap SET v = 0 WHERE false RETURNING ctid, v
@@ -25,7 +34,8 @@ SELECT count(*) FROM s WHERE ctid BETWEEN '(0,0)' AND '(4294967295,0)'
 -- Addresses that are stored, and found again.
 INSERT INTO saved SELECT ctid, v, xmin FROM two WHERE v > 1
 SELECT a, b FROM two JOIN saved ON two.ctid = address
-SELECT a, b FROM two WHERE ctid IN (SELECT address FROM saved) AND xmin = ANY (ARRAY(SELECT version FROM saved))
+SELECT a, b FROM two WHERE ctid IN (SELECT address FROM saved)
+SELECT v FROM saved WHERE address IN (SELECT ctid FROM two WHERE a = 'a')
 SELECT a, b FROM two WHERE ctid = ANY (ARRAY(SELECT address FROM saved))
 SELECT a, b FROM two WHERE ctid = (SELECT address FROM saved WHERE v = 3) AND xmin = (SELECT version FROM saved WHERE v = 3) FOR UPDATE
 MERGE INTO two USING saved ON two.ctid = address AND two.xmin = version AND two.v = 3 WHEN MATCHED THEN DELETE
@@ -54,3 +64,9 @@ TABLE chores
 CREATE TYPE spot AS (c tid); CREATE TABLE grid (x int, y int, cs tid[], s spot, PRIMARY KEY (x, y)); INSERT INTO grid VALUES (2, 3)
 DO $$DECLARE cs tid[]; ss spot[]; BEGIN cs[1] := (SELECT ctid FROM grid); ss[1].c := (SELECT ctid FROM grid); ASSERT (SELECT ctid = cs[1] AND ctid = ss[1].c FROM grid); END$$
 UPDATE grid SET cs[1] = ctid, s.c = ctid RETURNING cs[1] IS NOT NULL, cs[1] = (s).c
+-- The addresses of OLD and NEW are those that queries read.
+CREATE TABLE seen (op text, old_at tid, new_at tid, is_present bool); CREATE TABLE before AS SELECT ctid AS c FROM n WHERE id = 1
+CREATE FUNCTION see() RETURNS trigger LANGUAGE plpgsql AS $$BEGIN INSERT INTO seen VALUES (tg_op, old.ctid, new.ctid, EXISTS (SELECT FROM n WHERE ctid = new.ctid)); RETURN NULL; END$$
+CREATE CONSTRAINT TRIGGER see AFTER INSERT OR UPDATE OR DELETE ON n INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION see()
+BEGIN; UPDATE n SET v = 7 WHERE id = 1; UPDATE n SET v = 8 WHERE id = 1; INSERT INTO n VALUES (2, 0), (9, 0) ON CONFLICT (id) DO UPDATE SET v = 0; UPDATE n SET id = 4 WHERE id = 3; COMMIT
+SELECT op, old_at IN (TABLE before), old_at IN (SELECT new_at FROM seen WHERE new_at IS NOT NULL), old_at = new_at, is_present FROM seen

@@ -2,13 +2,13 @@
 CREATE TABLE t (id int PRIMARY KEY, gone int, a int NOT NULL, b text COLLATE "C", g int GENERATED ALWAYS AS (a * 2) STORED)
 ALTER TABLE t DROP gone
 INSERT INTO t VALUES (1, 10, 'x'), (2, 20, NULL), (3, 30, 'z') RETURNING old.*, new.*, old, new, old IS NULL, old.a IS NULL, *
-INSERT INTO t VALUES (1, 11), (4, 40) ON CONFLICT (id) DO UPDATE SET a = excluded.a RETURNING old.*, new.*, old, old.tableoid::regclass, old.ctid IS NULL, new.xmax = 0
+INSERT INTO t VALUES (1, 11), (4, 40) ON CONFLICT (id) DO UPDATE SET a = excluded.a RETURNING old.*, new.*, old, old.tableoid::regclass, new.xmax = 0
 INSERT INTO t VALUES (1, 11), (5, 50) ON CONFLICT DO NOTHING RETURNING old.id, new.id
 -- Without OLD, the shards make these changes by themselves.
 UPDATE t SET a = a + 1 WHERE id = 1 RETURNING old.a, new.a, a, old.g, new.g
 UPDATE t SET a = a + 1 WHERE id = 1 RETURNING new.a, new.*
 UPDATE t SET a = a + 1 RETURNING new.a - old.a, old, new, t, old = new, to_json(old)::text, (old).a, old.to_json::text
-UPDATE t SET id = id + 10 WHERE id = 2 RETURNING old.id, new.id, old.ctid = new.ctid
+UPDATE t SET id = id + 10 WHERE id = 2 RETURNING old.id, new.id, new.ctid IS NULL
 UPDATE t SET b = 'q' WHERE id = 3 RETURNING 1 / (old.a - new.a)
 UPDATE t SET a = v.n FROM (VALUES (1, 7), (3, 9)) v (id, n) WHERE v.id = t.id RETURNING old.a, v.n, new.a, *, new.xmin = t.xmin
 UPDATE t SET a = a + 1 RETURNING (SELECT old.a + new.a), (SELECT count(*) FROM t u WHERE u.a < old.a), (SELECT old), (SELECT old.a FROM (SELECT 0 AS a) old)
