@@ -119,13 +119,31 @@ bool server_holds(const struct shard_server *s, uint64_t but_shard, struct slice
 
 /* ---- requests to other shards ---- */
 
+enum { FIRST_QUESTION_MS = 50 };
+
+/* The node of the shard's next replica, or 0. */
+static uint64_t replica_after(struct shard_server *s, uint64_t shard_id, uint64_t node_id)
+{
+    const struct shard_info *info = shard_map_by_id(s->o.meta, shard_id);
+    for (size_t i = 0; info != NULL && i < info->replica_count; i++) {
+        if (info->replicas[i].node_id == node_id) {
+            return info->replicas[(i + 1) % info->replica_count].node_id;
+        }
+    }
+    return 0;
+}
+
 struct status *server_call(struct fiber *f, struct shard_server *s, uint64_t shard_id,
                            enum rpc_method m, const void *request, struct arena *a,
                            void **out_reply)
 {
     uint64_t node = 0;
     struct status *st = NULL;
-    for (unsigned tries = 0; tries < 8; tries++) {
+    /* A leader answers these at once, and they may be repeated. So a node that is silent, like a
+     * former leader that has died, gets little time before the other replicas are asked. */
+    bool is_question = m == RPC_SHARD_QUERY || m == RPC_SHARD_LOOKUP;
+    uint64_t patience_ms = is_question ? FIRST_QUESTION_MS : SHARD_CALL_MS;
+    for (unsigned tries = 0, most = 8; tries < most; tries++) {
         const struct shard_info *info = shard_map_by_id(s->o.meta, shard_id);
         if (info == NULL || info->replica_count == 0) {
             status_free(st);
@@ -138,12 +156,18 @@ struct status *server_call(struct fiber *f, struct shard_server *s, uint64_t sha
                        : info->replicas[tries % info->replica_count].node_id;
         }
         status_free(st);
-        uint64_t outer = fiber_set_deadline(f, loop_clock_ns(s->loop) + ms_to_ns(SHARD_CALL_MS));
+        uint64_t outer = fiber_set_deadline(f, loop_clock_ns(s->loop) + ms_to_ns(patience_ms));
         st = rpc_call(f, s->o.rpc, node, m, request, a, out_reply);
         fiber_set_deadline(f, outer);
         if (st == NULL) {
             shard_map_leader(s->o.meta, shard_id, node);
             return NULL;
+        }
+        if (st->code == STATUS_TIMEOUT && patience_ms < SHARD_CALL_MS) {
+            patience_ms = patience_ms * 2 < SHARD_CALL_MS ? patience_ms * 2 : SHARD_CALL_MS;
+            most++;
+            node = replica_after(s, shard_id, node);
+            continue;
         }
         if (st->code != STATUS_NOT_LEADER && st->code != STATUS_UNAVAILABLE) {
             return st;

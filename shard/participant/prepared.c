@@ -186,6 +186,7 @@ struct status *part_lookup(struct fiber *f, struct part *p, const Sherd__V1__Que
     if (w != NULL) {
         reply->answer = w->state == WORK_PREPARED ? SHERD__V1__ANSWER__ANSWER_PREPARED
                                                   : SHERD__V1__ANSWER__ANSWER_BUSY;
+        reply->attempt = w->state == WORK_PREPARED ? w->attempt : 0;
     }
     return NULL;
 }

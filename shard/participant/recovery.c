@@ -3,6 +3,7 @@
  * of workspaces whose coordinator is gone (W5).
  *
  *   ask the coordinator: in progress -> wait; it knows -> do that
+ *     while it is silent, look whether the outcome is fixed already; if so, stop waiting for it
  *   else Query every other write participant at m = our attempt:
  *     Prepared(a' > m): we are below, so nothing of m or above will ever be complete -> abort
  *     Committed(a, C), or Prepared(m) from all -> commit at that C
@@ -28,6 +29,7 @@
 
 #define PAUSE_MIN_MS 20u
 #define PAUSE_MAX_MS 2000u
+#define LOOK_AFTER_MS 50u /* of the coordinator's silence */
 
 struct recovering {
     struct replica *replica;
@@ -125,8 +127,8 @@ static bool has_only_anchor(const struct recovering *r)
 }
 
 static struct status *query_one(struct fiber *f, struct shard_server *s, const struct recovering *r,
-                                const struct work_participant *x, uint32_t attempt, struct arena *a,
-                                Sherd__V1__OutcomeReply **out)
+                                enum rpc_method method, const struct work_participant *x,
+                                uint32_t attempt, struct arena *a, Sherd__V1__OutcomeReply **out)
 {
     TRY(shard_map_by_id(s->o.meta, x->shard_id) == NULL ? meta_refresh(f, s->o.meta) : NULL);
     if (shard_map_by_id(s->o.meta, x->shard_id) == NULL) {
@@ -149,7 +151,7 @@ static struct status *query_one(struct fiber *f, struct shard_server *s, const s
     q.term = x->term;
     q.is_prepared = true;
     q.awaits_anchor = has_only_anchor(r);
-    return server_call(f, s, x->shard_id, RPC_SHARD_QUERY, &q, a, (void **)out);
+    return server_call(f, s, x->shard_id, method, &q, a, (void **)out);
 }
 
 /* Step 2 to 4. */
@@ -171,7 +173,7 @@ static struct status *ask_participants(struct fiber *f, struct shard_server *s,
         }
         while (prepared_at[i] < m) {
             Sherd__V1__OutcomeReply *reply = NULL;
-            TRY(query_one(f, s, r, &all[i], m, a, &reply));
+            TRY(query_one(f, s, r, RPC_SHARD_QUERY, &all[i], m, a, &reply));
             if (!is_prepared(r)) {
                 *out = DECIDE_NOTHING;
                 return NULL;
@@ -224,6 +226,100 @@ static struct status *ask_job(struct fiber *f, struct shard_server *s, const str
     return NULL;
 }
 
+/* Whether the further steps would only find an outcome, and not abort a transaction that a slow
+ * coordinator can still commit. Unlike a Query, a Lookup poisons nothing. */
+static bool is_outcome_fixed(struct fiber *f, struct shard_server *s, const struct recovering *r)
+{
+    SCOPED_ARENA(a);
+    const struct work *w = r->work;
+    if (w->decision_job != 0) {
+        uint64_t revision = 0;
+        const Sherd__V1__JobDesc *job = meta_job_get(s->o.meta, w->decision_job, a, &revision);
+        return job != NULL && job->schema != NULL &&
+               job->schema->state != SHERD__V1__SCHEMA_STATE__SCHEMA_PENDING;
+    }
+    uint32_t m = w->attempt;
+    bool are_all_prepared = true;
+    for (size_t i = 0; is_prepared(r) && w->attempt == m && i < w->participant_count; i++) {
+        struct work_participant x = w->participants[i];
+        Sherd__V1__OutcomeReply *reply = NULL;
+        if (x.shard_id == r->replica->shard_id) {
+            continue;
+        }
+        if (status_consume(query_one(f, s, r, RPC_SHARD_LOOKUP, &x, m, a, &reply))) {
+            return false;
+        }
+        /* Without a handle, the workspace may still be on its way with the Prepare. */
+        bool is_lost = reply->answer == SHERD__V1__ANSWER__ANSWER_NEVER ||
+                       (reply->answer == SHERD__V1__ANSWER__ANSWER_UNKNOWN && x.number != 0);
+        if (is_lost || reply->answer == SHERD__V1__ANSWER__ANSWER_COMMITTED) {
+            return true;
+        }
+        are_all_prepared &=
+            reply->answer == SHERD__V1__ANSWER__ANSWER_PREPARED && reply->attempt == m;
+    }
+    return are_all_prepared && w->attempt == m;
+}
+
+/* Step 1 on two fibers, so that neither a silent coordinator nor a silent participant holds up the other. */
+struct first_step {
+    struct shard_server *server;
+    const struct recovering *recovering;
+    struct fiber *asker, *looker; /* while they run */
+    bool is_asked;
+    enum decision decision;
+    uint32_t attempt;
+    uint64_t commit;
+};
+
+static void run_asker(struct fiber *f, void *arg)
+{
+    struct first_step *x = arg;
+    bool is_reached = false;
+    x->asker = f;
+    x->decision =
+        ask_coordinator(f, x->server, x->recovering->work, &x->attempt, &x->commit, &is_reached);
+    x->asker = NULL;
+    x->is_asked = true;
+    if (x->looker != NULL) {
+        fiber_cancel(x->looker);
+    }
+}
+
+static void run_looker(struct fiber *f, void *arg)
+{
+    struct first_step *x = arg;
+    x->looker = f;
+    uint64_t pause_ms = LOOK_AFTER_MS;
+    while (!x->is_asked && !status_consume(fiber_sleep(f, ms_to_ns(pause_ms)))) {
+        if (x->asker != NULL &&
+            (!is_prepared(x->recovering) || is_outcome_fixed(f, x->server, x->recovering))) {
+            break;
+        }
+        pause_ms *= 2;
+    }
+    x->looker = NULL;
+    if (x->asker != NULL) {
+        fiber_cancel(x->asker);
+    }
+}
+
+/* As ask_coordinator(), but it gives up as soon as the answer is not needed. */
+static enum decision ask_coordinator_if_needed(struct fiber *f, struct shard_server *s,
+                                               const struct recovering *r, uint32_t *out_attempt,
+                                               uint64_t *out_commit)
+{
+    struct first_step x = {.server = s, .recovering = r};
+    struct fan fan;
+    fan_init(&fan);
+    fan_spawn(f, &fan, FIBER_STACK_SMALL, run_asker, &x);
+    fan_spawn(f, &fan, FIBER_STACK_SMALL, run_looker, &x);
+    fan_wait(f, &fan);
+    *out_attempt = x.attempt;
+    *out_commit = x.commit;
+    return x.decision;
+}
+
 static void finalize_others(struct fiber *f, struct shard_server *s, const struct recovering *r,
                             bool is_abort, uint32_t attempt, uint64_t commit)
 {
@@ -252,12 +348,11 @@ static bool recover_once(struct fiber *f, struct shard_server *s, struct recover
 {
     uint32_t attempt = 0;
     uint64_t commit = 0;
-    bool reached = false;
     /* Without the poison it is the recoverer beside a live coordinator that does harm: so it comes.
      */
     enum decision d = bug_on(BUG_TXN_NO_POISON)
                           ? DECIDE_NOTHING
-                          : ask_coordinator(f, s, r->work, &attempt, &commit, &reached);
+                          : ask_coordinator_if_needed(f, s, r, &attempt, &commit);
     if (!is_prepared(r)) {
         return false;
     }

@@ -1,7 +1,8 @@
 /*
  * Written schedules of SQL sessions. The sessions are on one node, and another one leads the metadata
  * and all shards. Each scenario must pass with deferred reads (R7), forwarded reads (X6) and sequences
- * that are logged ahead (T6), and without them. SHERD_CASE selects a scenario; SHERD_BUG plants a bug.
+ * that are logged ahead (T6), and without them. SHERD_CASE selects a scenario, and SHERD_SEED a seed;
+ * SHERD_BUG plants a bug.
  */
 #include "child.h"
 #include "client.h"
