@@ -3,6 +3,7 @@
 
 #include "change.h"
 #include "ranges.h"
+#include "table_changes.h"
 #include "table_users.h"
 
 #include "base/buggify.h"
@@ -94,6 +95,28 @@ bool table_needs_logging(const struct catalog *c, const Sherd__V1__TableDesc *t,
     return is_in_scope(c, t, scope);
 }
 
+void table_set_logged(struct router *r, Sherd__V1__TableDesc *t, bool is_logged,
+                      enum logging_scope scope)
+{
+    if (t->is_logged && !is_logged && scope != LOGGING_OFF && t->rekeyed_at == 0 &&
+        version_has(meta_version(r->meta), FEATURE_PENDING_MOVES)) {
+        t->rekeyed_at = WAS_STREAMED;
+    }
+    t->is_logged = is_logged;
+}
+
+bool table_was_streamed(struct router *r, const struct catalog *c, const Sherd__V1__TableDesc *t)
+{
+    if (t->is_logged || t->rekeyed_at != 0) {
+        return true;
+    }
+    /* Until the upgrade is finished, no table gets the mark. */
+    const Sherd__V1__SchemaDesc *schema = catalog_schema_by_id(c, t->schema_id);
+    return !version_has(meta_version(r->meta), FEATURE_PENDING_MOVES) && t->view_sql[0] == '\0' &&
+           schema != NULL && schema->temp_node == 0 &&
+           state_of(r, t->database_id).wanted != LOGGING_OFF;
+}
+
 static enum logging_scope scope_of_slots(struct router *r, uint32_t database)
 {
     SCOPED_ARENA(a);
@@ -147,7 +170,8 @@ static struct status *switch_some(struct switching *x, struct arena *a, bool *ou
     *out_locked = NULL;
     for (int i = 0; i < all.n && bytes < BATCH_BYTES; i++) {
         Sherd__V1__TableDesc next = *all.v[i];
-        next.is_logged = table_needs_logging(catalog, all.v[i], x->state.wanted);
+        table_set_logged(x->router, &next, table_needs_logging(catalog, &next, x->state.wanted),
+                         x->state.wanted);
         if (next.is_logged == all.v[i]->is_logged) {
             continue;
         }

@@ -45,6 +45,11 @@ struct slice logging_rise_key(struct arena *a, uint32_t database);
 /* What is_logged has to be. */
 bool table_needs_logging(const struct catalog *c, const Sherd__V1__TableDesc *t,
                          enum logging_scope scope);
+/* Sets is_logged. A table that stops being logged beside a slot gets a mark for table_was_streamed(). */
+void table_set_logged(struct router *r, Sherd__V1__TableDesc *t, bool is_logged,
+                      enum logging_scope scope);
+/* Whether consumers may have rows of the table, even if it is unlogged or in no publication now. */
+bool table_was_streamed(struct router *r, const struct catalog *c, const Sherd__V1__TableDesc *t);
 
 /* Calls fn for each id under the prefix that the transaction has put or deleted since the mark
  * (schema_txn.c). */

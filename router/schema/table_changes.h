@@ -19,6 +19,8 @@
 #define DETACHED_AT_COMMIT UINT64_MAX
 /* Likewise TableDesc.rekeyed_at. */
 #define REKEYED_AT_COMMIT UINT64_MAX
+/* TableDesc.rekeyed_at of a table that has left the change streams with the key that it had there. */
+#define WAS_STREAMED 1
 /* TableDesc.readable_since of a table that was created as a partition and still is one. */
 #define BORN_AS_PARTITION 1
 

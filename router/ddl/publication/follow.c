@@ -130,8 +130,8 @@ struct status *logging_check_new_keys(struct ddl *d, const Sherd__V1__TableDesc 
                                       Sherd__V1__TableDesc *fresh, const struct new_value *values,
                                       int n)
 {
-    if (!was->is_logged || table_is_partitioned(was) || is_empty_new(d, was) ||
-        keeps_keys(was, fresh, values, n)) {
+    if (!table_was_streamed(d->router, d->catalog, was) || table_is_partitioned(was) ||
+        is_empty_new(d, was) || keeps_keys(was, fresh, values, n)) {
         return NULL;
     }
     if (may_have_slices(d, was->database_id)) {
@@ -190,7 +190,7 @@ static struct status *put_flags(struct ddl *d, const struct changed_tables *x,
             (has_publications && !schema_has_changed(d->schema, t->id))) {
             Sherd__V1__TableDesc *next = NULL;
             TRY(copy_table(d, t, &next));
-            next->is_logged = is_logged;
+            table_set_logged(d->router, next, is_logged, scope);
             ddl_put_descriptor(d, &next->base);
         }
     }
