@@ -7,7 +7,7 @@
 #include "ddl/table/replace_key.h"
 #include "ddl/table/reshard.h"
 #include "schema/branches.h"
-#include "schema/schema_txn_impl.h"
+#include "schema/moves.h"
 
 #include "base/buggify.h"
 #include "base/check.h"
@@ -194,7 +194,7 @@ static struct status *put_table(struct ddl *d, const struct moving *t)
     }
     next->options = t->fresh->options;
     next->n_options = t->fresh->n_options;
-    next->rekeyed_at = t->fresh->rekeyed_at;
+    next->rekeyed_at = t->fresh->rekeyed_at != 0 ? t->fresh->rekeyed_at : now->rekeyed_at;
     next->sharding = t->fresh->sharding;
     next->hash_buckets = t->fresh->hash_buckets;
     next->hash_columns = t->fresh->hash_columns;
@@ -250,18 +250,20 @@ static struct status *prepare_switch(struct ddl *d, struct move *m)
     return job_end(d, m->run);
 }
 
-static struct status *try_switch(struct fiber *f, struct move *m, uint64_t patience_ms)
+static struct status *try_switch(struct fiber *f, struct move *m, struct switch_wait *wait,
+                                 uint64_t patience_ms)
 {
     SCOPED_CHANGE(d, f, m->run->router);
     struct txn *txn = txn_begin(d.router, &(struct txn_options){.isolation = TXN_READ_COMMITTED});
     d.schema = schema_begin(d.router, txn, patience_ms);
-    d.schema->own_move = m->run->job->id;
     d.tag = "ALTER TABLE";
+    struct status *st = switch_wait_try(f, wait, d.schema);
     ddl_refresh_catalog(&d);
-    struct status *st = prepare_switch(&d, m);
+    st = st != NULL ? st : prepare_switch(&d, m);
     if (st == NULL) {
         return schema_commit(f, d.schema);
     }
+    switch_wait_kept_out(f, wait, d.schema);
     schema_abort(d.schema);
     txn_rollback(f, txn);
     return st;
@@ -273,13 +275,13 @@ static bool is_kept_out(const struct move *m, const struct status *st)
            (strcmp(st->sqlstate, "55P03") == 0 || strcmp(st->sqlstate, "40P01") == 0);
 }
 
-static struct status *switch_over(struct fiber *f, struct move *m)
+static struct status *switch_over(struct fiber *f, struct move *m, struct switch_wait *wait)
 {
     struct job_run *run = m->run;
     uint64_t limit_ms = run->job->move->lock_timeout_ms, waited_ms = 0;
     for (uint64_t ms = LOCK_FIRST_MS;; ms = ms < LOCK_MAX_MS ? ms * 2 : ms) {
         TRY(catch_up(f, m));
-        struct status *st = try_switch(f, m, limit_ms != 0 && limit_ms < ms ? limit_ms : ms);
+        struct status *st = try_switch(f, m, wait, limit_ms != 0 && limit_ms < ms ? limit_ms : ms);
         if (!is_kept_out(m, st)) {
             return st;
         }
@@ -293,7 +295,7 @@ static struct status *switch_over(struct fiber *f, struct move *m)
         (void)snprintf(run->trouble, sizeof(run->trouble),
                        "open transactions that have used table \"%s\"", m->v[0].old->name);
         TRY(job_note(f, run));
-        TRY(fiber_sleep(f, ms_to_ns(PAUSE_FACTOR * ms)));
+        TRY(switch_wait_pause(f, wait, PAUSE_FACTOR * ms));
     }
 }
 
@@ -336,7 +338,10 @@ static struct status *do_move(struct fiber *f, struct job_run *run)
     TRY(job_note(f, run));
     TRY(is_first ? NULL : fence_copy(&d, &m, m.version));
     TRY(finish_round(&d, &m));
-    return switch_over(f, &m);
+    struct switch_wait *wait = switch_wait_create(d.router, job);
+    struct status *st = switch_over(f, &m, wait);
+    switch_wait_destroy(f, wait);
+    return st;
 }
 
 struct status *move_run(struct fiber *f, struct job_run *run)

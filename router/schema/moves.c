@@ -3,15 +3,18 @@
 
 #include "catalog/objects.h"
 #include "change.h"
+#include "early_locks.h"
+#include "schema_job.h"
 #include "schema_txn_impl.h"
 #include "schema_waits.h"
-#include "txn/txn_uses.h"
+#include "table_users.h"
 
-#include "sherd/v1/archive.pb-c.h"
+#include "base/mem.h"
 
 #include <inttypes.h>
 
-enum { LOOK_AGAIN_MS = 50 };
+enum { LOOK_AGAIN_MS = 50, LIST_AGAIN_MS = 100 };
+static constexpr uint64_t FOREVER_MS = UINT64_C(1) << 40;
 
 static bool read_job(struct router *r, uint64_t id, struct slice *out)
 {
@@ -25,94 +28,195 @@ uint64_t move_holding(struct router *r, const Sherd__V1__TableDesc *t)
     return t->moving_job != 0 && read_job(r, t->moving_job, nullptr) ? t->moving_job : 0;
 }
 
-/* ---- waiting ---- */
+/* A move that has no statement, or began before FEATURE_PENDING_MOVES, gets an id that no router has. */
+static struct schema_holder holder_of(const Sherd__V1__ArchiveJob *job)
+{
+    if (job->move->txn_counter == 0) {
+        return (struct schema_holder){UINT64_MAX, job->id};
+    }
+    return (struct schema_holder){job->move->txn_incarnation, job->move->txn_counter};
+}
+
+/* ---- waiting for a move ---- */
 
 struct waiter {
     struct router *router;
-    struct txn *txn;                 /* or NULL */
-    const struct schema_txn *schema; /* or NULL */
+    struct txn *txn;           /* or NULL */
+    struct early_locks *early; /* or NULL */
     uint64_t timeout_ms;
 };
 
-static bool is_held_by(const struct catalog *c, uint32_t table_id, uint64_t job_id)
+static struct status *await_end(struct fiber *f, const struct waiter *x, uint64_t job_id)
 {
-    const Sherd__V1__TableDesc *t = catalog_table_by_id(c, table_id);
-    return t != nullptr && t->moving_job == job_id;
-}
-
-/* Invariant 2. The switch gives up its place in the queue again and again, so the search for deadlocks
- * would not end this one. It may also wait for a user of its tables who comes to wait for any other lock
- * of this transaction. */
-static bool may_keep_switch_out(const struct waiter *x, uint64_t job_id)
-{
-    SCOPED_CATALOG(c, x->router);
-    struct table_uses uses = x->txn != nullptr ? txn_uses(x->txn) : (struct table_uses){};
-    bool may = x->schema != nullptr && x->schema->ngranted > 0;
-    unsigned locks_rows = mode_bit(TABLE_ROW_SHARE) | mode_bit(TABLE_ROW_EXCLUSIVE);
-    for (int i = 0; i < uses.n; i++) {
-        may |= is_held_by(c, uses.v[i].id, job_id) || (uses.v[i].modes & locks_rows) != 0;
+    SCOPED_ARENA(a);
+    struct slice record = {};
+    Sherd__V1__ArchiveJob *job = nullptr;
+    if (!read_job(x->router, job_id, &record)) {
+        return nullptr;
     }
-    return may;
-}
-
-/* Who is queued behind a reader may hold up a transaction that the job waits for. */
-static struct status *give_way(const struct waiter *x)
-{
-    struct table_uses uses = x->txn != nullptr ? txn_uses(x->txn) : (struct table_uses){};
-    for (int i = 0; i < uses.n; i++) {
-        if (lock_queue_excludes_readers(x->router, uses.v[i].id)) {
-            return status_hint(
-                status_sql(CONFLICT, "40P01", "deadlock detected"),
-                "A schema change waits for this transaction, which waits for a job. Run it again.");
-        }
+    TRY(pb_unpack(&sherd__v1__archive_job__descriptor, a, record, (void **)&job));
+    if (job->move == nullptr) {
+        return status_new(CORRUPT, "job %" PRIu64 " holds a table, but is no move", job_id);
     }
-    return nullptr;
-}
-
-static struct status *await_end(struct fiber *f, const struct waiter *x,
-                                const Sherd__V1__ArchiveJob *job)
-{
     if (job->is_scheduled) {
         bool is_found = false;
-        TRY(registry_cancel(f, x->router, job->id, &is_found));
-    } else if (!job->is_cancelled && may_keep_switch_out(x, job->id)) {
-        struct status *st =
-            status_sql(INVALID, "55006",
-                       "cannot wait for job %" PRIu64
-                       ", because this transaction has used one of its tables or holds other locks",
-                       job->id);
-        return status_hint(
-            status_detail(st, "The job is %s.", job->what),
-            "Roll back, and try again when it is no longer in pg_catalog.sherd_jobs.");
+        TRY(registry_cancel(f, x->router, job_id, &is_found));
     }
+    struct schema_holder holder = holder_of(job);
     struct schema_wait w;
-    struct status *st = nullptr;
     schema_wait_begin(&w, x->router, x->txn, x->timeout_ms);
-    w.jobs[w.njobs++] = job->id;
-    while (st == nullptr && read_job(x->router, job->id, nullptr)) {
-        st = job->is_scheduled || job->is_cancelled ? nullptr : give_way(x);
-        st = st != nullptr ? st : schema_wait_pause(f, &w, LOOK_AGAIN_MS);
+    w.early = x->early;
+    w.session = x->early != nullptr ? x->early->pid : 0;
+    w.move_id = job_id;
+    w.holders = &holder;
+    w.nholders = job->is_scheduled || job->is_cancelled ? 0 : 1; /* Those wait for nobody. */
+    struct status *st = nullptr;
+    while (st == nullptr && read_job(x->router, job_id, nullptr)) {
+        st = schema_wait_pause(f, &w, LOOK_AGAIN_MS);
     }
     schema_wait_end(&w);
     if (st != nullptr && strcmp(st->sqlstate, "55P03") == 0) {
-        return status_detail(st, "It has waited for job %" PRIu64 ", %s.", job->id, job->what);
+        return status_detail(st, "It has waited for job %" PRIu64 ", %s.", job_id, job->what);
     }
     return st;
+}
+
+struct status *move_await(struct fiber *f, struct schema_txn *s, uint64_t job_id)
+{
+    struct status *st =
+        await_end(f, &(struct waiter){s->router, s->txn, nullptr, s->lock_timeout_ms}, job_id);
+    if (st != nullptr && strcmp(st->sqlstate, "40P01") == 0) {
+        s->deadlocked_move = job_id;
+    }
+    TRY(st);
+    return status_new(CONFLICT, "the schema was changed by another session");
 }
 
 struct status *move_await_table(struct fiber *f, struct schema_txn *s,
                                 const Sherd__V1__TableDesc *t)
 {
-    struct slice record = {};
-    if (t->moving_job == 0 || t->moving_job == s->own_move ||
-        !read_job(s->router, t->moving_job, &record)) {
-        return nullptr;
-    }
+    uint64_t job_id = move_holding(s->router, t);
+    return job_id != 0 && job_id != s->own_move ? move_await(f, s, job_id) : nullptr;
+}
+
+uint64_t move_of_deadlock(const struct schema_txn *s)
+{
+    return s->deadlocked_move;
+}
+
+struct status *move_await_between_tries(struct fiber *f, struct early_locks *early, uint64_t job_id,
+                                        uint64_t timeout_ms)
+{
+    return await_end(f, &(struct waiter){early->router, nullptr, early, timeout_ms}, job_id);
+}
+
+/* ---- the wait of the move itself ---- */
+
+struct switch_wait {
+    struct router *router;
+    uint64_t job_id;
+    struct schema_holder holder;
+    uint64_t own_job;    /* the SCHEMA job of the latest try */
+    struct buf requests; /* struct lock_request: those of the last try that failed */
+    struct fan fan;
+    struct fiber *lister; /* while list_blockers() runs */
+    bool is_over;
+    struct status *error; /* that has ended list_blockers() */
+};
+
+static struct status *list_once(struct fiber *f, const struct switch_wait *x, struct schema_wait *w)
+{
     SCOPED_ARENA(a);
-    void *job = nullptr;
-    TRY(pb_unpack(&sherd__v1__archive_job__descriptor, a, record, &job));
-    TRY(await_end(f, &(struct waiter){s->router, s->txn, s, s->lock_timeout_ms}, job));
-    return status_new(CONFLICT, "the schema was changed by another session");
+    const struct lock_request *requests = (const void *)x->requests.data;
+    int n = (int)(x->requests.len / sizeof(*requests));
+    uint32_t *tables = ARENA_ARRAY(a, uint32_t, n + 1);
+    uint32_t *modes = ARENA_ARRAY(a, uint32_t, n + 1);
+    struct lock_asker asker = {.since = UINT64_MAX, .passes_job = x->own_job};
+    struct lock_blockers blockers = {};
+    for (int i = 0; i < n; i++) {
+        tables[i] = requests[i].table_id;
+        modes[i] = mode_conflicts(requests[i].mode);
+        lock_queue_add_blockers(x->router, &asker, tables[i], requests[i].mode, &blockers);
+    }
+    schema_wait_behind(w, &blockers);
+    w->table_id = 0; /* It is no request in the queue. */
+    struct table_users users = {.tables = tables, .modes = modes, .ntables = n};
+    return table_users_list(f, x->router, &users, w);
+}
+
+static void list_blockers(struct fiber *f, void *arg)
+{
+    struct switch_wait *x = arg;
+    struct schema_wait w;
+    schema_wait_begin(&w, x->router, nullptr, FOREVER_MS);
+    w.in_name_of = x->holder;
+    x->lister = f;
+    struct status *st = nullptr;
+    while (st == nullptr && !x->is_over) {
+        st = list_once(f, x, &w);
+        st = st != nullptr ? st : schema_wait_pause(f, &w, LIST_AGAIN_MS);
+        w.has_news = false;
+    }
+    x->lister = nullptr;
+    x->error = st;
+    schema_wait_end(&w);
+    mem_free(w.holders);
+}
+
+struct switch_wait *switch_wait_create(struct router *r, const Sherd__V1__ArchiveJob *job)
+{
+    struct switch_wait *x = MEM_NEW(struct switch_wait);
+    *x = (struct switch_wait){.router = r, .job_id = job->id, .holder = holder_of(job)};
+    fan_init(&x->fan);
+    return x;
+}
+
+void switch_wait_destroy(struct fiber *f, struct switch_wait *x)
+{
+    x->is_over = true;
+    if (x->lister != nullptr) {
+        fiber_cancel(x->lister);
+    }
+    fan_wait(f, &x->fan);
+    status_free(x->error);
+    buf_deinit(&x->requests);
+    mem_free(x);
+}
+
+struct status *switch_wait_try(struct fiber *f, struct switch_wait *x, struct schema_txn *s)
+{
+    s->own_move = x->job_id;
+    TRY(schema_job_make_id(f, s));
+    x->own_job = s->held.job_id;
+    return nullptr;
+}
+
+void switch_wait_kept_out(struct fiber *f, struct switch_wait *x, const struct schema_txn *s)
+{
+    if (s->nasked == 0) {
+        return;
+    }
+    buf_clear(&x->requests);
+    buf_put(&x->requests, s->requests, (size_t)s->nasked * sizeof(*s->requests));
+    if (x->fan.left == 0 && x->error == nullptr) {
+        fan_spawn(f, &x->fan, FIBER_STACK_LARGE, list_blockers, x);
+    }
+}
+
+struct status *switch_wait_pause(struct fiber *f, struct switch_wait *x, uint64_t ms)
+{
+    uint64_t until_ns = loop_clock_ns(x->router->loop) + ms_to_ns(ms);
+    while (x->error == nullptr && loop_clock_ns(x->router->loop) < until_ns) {
+        TRY(fiber_sleep(f, ms_to_ns(LOOK_AGAIN_MS)));
+    }
+    struct status *st = x->error;
+    x->error = nullptr;
+    if (st != nullptr && strcmp(st->sqlstate, "40P01") == 0) {
+        status_free(st); /* The job would try again after a CONFLICT. */
+        return status_hint(status_sql(INVALID, "40P01", "deadlock detected"),
+                           "Jobs that move rows waited for each other. Run the statement again.");
+    }
+    return st;
 }
 
 /* ---- changes of keys ---- */
@@ -148,7 +252,8 @@ struct status *move_await_keys(struct fiber *f, struct router *r, uint32_t datab
             const Sherd__V1__TableDesc *t = nullptr;
             TRY(planned_key_change(a, jobs.v[i], database, &t));
             if (t != nullptr) {
-                TRY(await_end(f, &(struct waiter){r, own, nullptr, timeout_ms}, jobs.v[i]));
+                const Sherd__V1__ArchiveJob *job = jobs.v[i];
+                TRY(await_end(f, &(struct waiter){r, own, nullptr, timeout_ms}, job->id));
                 has_waited = true;
             }
         }

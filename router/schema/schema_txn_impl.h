@@ -43,10 +43,12 @@ struct schema_txn {
     struct held_job held;
     uint64_t job_revision; /* 0: there is no job yet */
     uint64_t own_move;     /* the move whose switch this is (moves.h); or 0 */
+    uint64_t deadlocked_move; /* see move_of_deadlock() */
     struct schema_lock *locks;
     int nlocks;
     struct lock_request *requests; /* oldest first; the first ngranted are held */
     int nrequests, ngranted;
+    int nasked; /* nrequests at the last request; those that were withdrawn are still in the array */
     struct locked_table *tables; /* table_locks.c: what it has of each table, by id */
     bool wants_announcement, is_announced;
     bool awaits_splits;      /* schema_await_splits_later() */

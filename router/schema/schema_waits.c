@@ -53,6 +53,15 @@ uint64_t schema_wait_counter(const struct schema_wait *w)
     return w->early != NULL ? early_locks_holder(w->early) : 0;
 }
 
+/* Who waits, in the waits-for graph. The counter is 0 if nobody can wait for it in turn. */
+static struct schema_holder waiter_of(const struct schema_wait *w)
+{
+    if (w->in_name_of.counter != 0) {
+        return w->in_name_of;
+    }
+    return (struct schema_holder){w->router->incarnation, schema_wait_counter(w)};
+}
+
 static uint32_t blocker_of(const struct schema_wait *w)
 {
     SCOPED_ARENA(a);
@@ -89,14 +98,15 @@ struct status *schema_wait_pause(struct fiber *f, struct schema_wait *w, uint64_
     if (loop_clock_ns(l) >= w->give_up_ns) {
         return status_hint(
             status_sql(UNAVAILABLE, "55P03", "canceling statement due to lock timeout"),
-            w->nholders > 0
+            w->nholders > 0 && w->move_id == 0
                 ? "Transactions that have used the table are open; see pg_catalog.sherd_lock_waits."
                 : "A schema change has locked the table; see pg_catalog.sherd_jobs and "
                   "sherd_lock_waits.");
     }
     bool is_long = loop_clock_ns(l) - w->since_ns >= ms_to_ns(GUARDED_WAIT_MS);
     /* The holder of an advisory lock may be changing a table. */
-    bool may_await_change = w->njobs > 0 || (w->asked_at != 0 && !lock_queue_is_empty(w->router));
+    bool may_await_change =
+        w->njobs > 0 || w->move_id != 0 || (w->asked_at != 0 && !lock_queue_is_empty(w->router));
     return is_long && may_await_change && w->txn != NULL ? txn_end_guards(f, w->txn) : NULL;
 }
 
@@ -172,11 +182,15 @@ static Sherd__V1__WaitEdge *edge_to(struct arena *a, const struct schema_wait *w
 {
     Sherd__V1__WaitEdge *e = ARENA_NEW(a, Sherd__V1__WaitEdge);
     sherd__v1__wait_edge__init(e);
-    uint64_t waiter = schema_wait_counter(w);
-    e->waiter = waiter != 0 ? pb_id(a, w->router->incarnation, waiter) : NULL;
+    struct schema_holder waiter = waiter_of(w);
+    e->waiter = waiter.counter != 0 ? pb_id(a, waiter.incarnation, waiter.counter) : NULL;
     e->holder = pb_id(a, incarnation, counter);
     e->wait = w->number;
     e->start = w->txn != NULL ? txn_start(w->txn) : 0;
+    if (w->in_name_of.counter != 0) {
+        e->start = 1; /* This ranks it last among the victims (shard/participant/locks.h). */
+    }
+    e->job_id = w->move_id;
     e->timeout_ms = w->txn != NULL ? txn_options(w->txn)->deadlock_timeout_ms : 0;
     e->waited_ms = (loop_clock_ns(w->router->loop) - w->since_ns) / ms_to_ns(1);
     e->session = w->session;
@@ -206,8 +220,9 @@ static void kill_wait(struct router *r, const Sherd__V1__WaitEdge *e)
     LIST_FOREACH(it, &r->schema_waits)
     {
         struct schema_wait *w = LIST_ITEM(it, struct schema_wait, link);
-        if (w->number == e->wait && e->waiter != NULL && e->waiter->incarnation == r->incarnation &&
-            e->waiter->counter == schema_wait_counter(w)) {
+        if (w->number == e->wait && e->waiter != NULL &&
+            e->waiter->incarnation == waiter_of(w).incarnation &&
+            e->waiter->counter == waiter_of(w).counter) {
             w->is_victim = true;
             cond_broadcast(&w->woken);
         }
@@ -324,7 +339,7 @@ static uint64_t newest_old(const struct router *r)
     LIST_FOREACH(it, &r->schema_waits)
     {
         const struct schema_wait *w = LIST_ITEM(it, struct schema_wait, link);
-        if (schema_wait_counter(w) != 0 && now - w->since_ns >= ms_to_ns(OLD_MS) &&
+        if (waiter_of(w).counter != 0 && now - w->since_ns >= ms_to_ns(OLD_MS) &&
             w->since_ns > newest) {
             newest = w->since_ns;
         }

@@ -27,11 +27,15 @@ struct schema_wait {
     struct router *router;
     struct txn *txn;           /* or NULL */
     struct early_locks *early; /* Without both it holds nothing, so nobody waits for it. */
+    /* Of a move's wait for its switch (moves.h): who waits instead. It is the victim only if no other
+     * wait of the cycle can be. Zero for other waits. */
+    struct schema_holder in_name_of;
     uint32_t session; /* 0: that of txn */
     uint64_t number, since_ns, give_up_ns;
     uint64_t
         jobs[SCHEMA_WAIT_JOBS_MAX]; /* set by the waiter; what is beyond comes when others end */
     int njobs;
+    uint64_t move_id;  /* set by the waiter: the move that its one holder stands for; or 0 */
     uint32_t table_id; /* for pg_locks: the lock that a statement waits for; or 0 */
     enum table_mode mode;
     /* Of a statement that waits to use tables: table_users_queue(). */

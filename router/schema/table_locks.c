@@ -295,6 +295,7 @@ static void add_requests(struct locking *x)
                 .table_id = w->table->id, .mode = w->mode, .mark = schema_mark(s)};
         }
     }
+    s->nasked = s->nrequests;
     schema_log_lock(s);
 }
 
@@ -449,6 +450,19 @@ static struct status *wait_for_grant(struct locking *x)
     return is_done ? NULL : not_available(x, x->wanted[0].table->id);
 }
 
+/* A move may have begun during the wait. The statement must not keep its tables locked until that ends. */
+static struct status *check_no_new_move(const struct locking *x)
+{
+    SCOPED_CATALOG(now, x->s->router);
+    for (int i = 0; i < x->nwanted && x->marks; i++) {
+        const Sherd__V1__TableDesc *t = catalog_table_by_id(now, x->wanted[i].table->id);
+        if (t != NULL && t->moving_job != x->wanted[i].seen->moving_job) {
+            return changed_meanwhile();
+        }
+    }
+    return NULL;
+}
+
 static struct status *lock_by_queue(struct locking *x)
 {
     bool is_done = false;
@@ -456,6 +470,7 @@ static struct status *lock_by_queue(struct locking *x)
     struct status *st = try_at_once(x, &is_done);
     if (st == NULL && !is_done) {
         st = wait_for_grant(x);
+        st = st != NULL ? st : check_no_new_move(x);
     }
     if (st != NULL) {
         withdraw_requests(x->f, x->s);

@@ -678,6 +678,23 @@ static void keep_earlier(struct holders *now, const struct schema_wait *w)
     now->n = kept;
 }
 
+struct status *table_users_list(struct fiber *f, struct router *r, const struct table_users *u,
+                                struct schema_wait *w)
+{
+    struct others others;
+    struct census census = {0};
+    Sherd__V1__UsersRequest q = request_for(u);
+    others_init(&others, r, only_using_node(r, u));
+    (void)ask_others(f, r, &others, &q, &census);
+    struct status *st = collect_node(f, r, u->but, &q, &census);
+    mem_free(w->holders);
+    w->holders = census.users.items;
+    w->nholders = census.users.n;
+    census.users.items = NULL;
+    census_deinit(&census);
+    return st;
+}
+
 struct status *table_users_wait(struct fiber *f, struct router *r, const struct table_users *u,
                                 bool *out_done)
 {

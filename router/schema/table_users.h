@@ -78,6 +78,10 @@ struct table_users {
 struct status *table_users_wait(struct fiber *f, struct router *r, const struct table_users *u,
                                 bool *out_done) STATUS_MUST_CHECK;
 
+/* Asks all routers once, and makes those that they name the holders of w. The caller frees w->holders. */
+struct status *table_users_list(struct fiber *f, struct router *r, const struct table_users *u,
+                                struct schema_wait *w) STATUS_MUST_CHECK;
+
 /* Whether any loop of this node has one of them. It asks no other node. */
 struct status *table_users_are_here(struct fiber *f, struct router *r, const struct table_users *u,
                                     bool *out) STATUS_MUST_CHECK;

@@ -271,7 +271,7 @@ struct status *move_table(struct ddl *d, const Sherd__V1__TableDesc *t,
     }
     uint64_t other = other_move(d, &held); /* only one that holds no table */
     if (other != 0) {
-        return job_await_end(d, other);
+        return move_await(d->f, d->schema, other);
     }
     TRY(logging_check_new_keys(d, t, m.v[0].fresh, NULL, 0));
     uint64_t bytes = 0;
@@ -283,6 +283,9 @@ struct status *move_table(struct ddl *d, const Sherd__V1__TableDesc *t,
     TRY(outlook_check_room(d, t, bytes));
     TRY(plan_job(d, &m, &job));
     job->move->lock_timeout_ms = schema_patience(d->schema);
+    if (version_has(meta_version(d->router->meta), FEATURE_PENDING_MOVES)) {
+        txn_id(d->x->txn, &job->move->txn_incarnation, &job->move->txn_counter);
+    }
     job->move->needs_statement = d->events != NULL && txn_has_writes(d->x->txn);
     /* Detaching a branch also moves tables, but needs no privilege on them. */
     if (d->permit != NULL && d->permit->node->node_case == PG_QUERY__NODE__NODE_ALTER_TABLE_STMT) {

@@ -25,6 +25,7 @@
 #include "declared.h"
 #include "exec/write/write_buffer.h"
 #include "progress.h"
+#include "schema/moves.h"
 #include "schema/partition_gaps.h"
 #include "schema/schema_txn.h"
 #include "schema/schema_waits.h"
@@ -220,6 +221,16 @@ static struct status *await_undone(struct fiber *f, struct session *s, uint64_t 
     return st;
 }
 
+/* The next try would take the same locks before it came to the move, and meet the same deadlock. */
+static struct status *await_move(struct fiber *f, struct session *s, uint64_t job)
+{
+    early_locks_begin(&s->early_locks, s->router, &s->txn, s->id);
+    struct status *st =
+        move_await_between_tries(f, &s->early_locks, job, session_lock_timeout_ms(s));
+    early_locks_release(&s->early_locks);
+    return st;
+}
+
 /* Makes the world as it has to be for the next try. CONFLICT: this rung does not hold. */
 static struct status *make(struct fiber *f, struct attempt *a, enum again rung)
 {
@@ -239,8 +250,10 @@ static struct status *make(struct fiber *f, struct attempt *a, enum again rung)
         deferred_return(&s->deferred, a->start.deferred);
     } else {
         uint64_t job = s->schema != NULL && a->deadlocks > 0 ? schema_job(s->schema) : 0;
+        uint64_t move = s->schema != NULL ? move_of_deadlock(s->schema) : 0;
         session_drop_txn(f, s);
         TRY(job != 0 ? await_undone(f, s, job) : NULL);
+        TRY(move != 0 ? await_move(f, s, move) : NULL);
     }
     metric_add(s->router->m_retries, 1);
     return pause(f, a);

@@ -15,6 +15,7 @@ from server import await_that, expect, run_cases
 NEW_KEY = "DROP CONSTRAINT invoices_pkey, ADD PRIMARY KEY (tenant, number)"
 SLICED = "SELECT count(*) FROM pg_logical_slot_peek_changes('a', NULL, NULL, 'slice', '1/2')"
 WHOLE = "SELECT count(*) FROM pg_logical_slot_get_changes('a', NULL, NULL)"
+WAIT = "SELECT wait_event, pg_blocking_pids(pid) FROM pg_stat_activity WHERE pid = %s"
 IS_ACTIVE = "SELECT pid FROM pg_stat_activity WHERE pid = %s AND state = 'active'"
 
 
@@ -82,23 +83,78 @@ def the_end_of_a_job_frees_its_tables(c: Cluster) -> None:
     with fresh(c) as conn:
         with HeldUp(c, "invoices", NEW_KEY, "57014") as h:
             for sql in create_slot("a"), "ALTER TABLE invoices ADD x int":
-                refused(h.user, f"SAVEPOINT s; {sql}", "55006", "has used one of its tables")
+                refused(h.user, f"SAVEPOINT s; {sql}", "40P01")
                 query(h.user, "ROLLBACK TO s")
-            query(conn, "CREATE TABLE apart (i int)")
-            for lock in "ALTER TABLE apart ADD x int", "INSERT INTO apart VALUES (1)":  # The job's reader could come to wait for it.
-                refused(conn, f"BEGIN; {lock}; ALTER TABLE invoices ADD x int", "55006", "holds other locks")
-                query(conn, "ROLLBACK")
-            query(conn, "BEGIN; TABLE apart")
-            behind = POOL.submit(query, c.connect(3), "DROP TABLE apart")
-            refused(conn, "ALTER TABLE invoices ADD x int", "40P01", "deadlock")
-            query(conn, "ROLLBACK")
-            behind.result(60)
             query(conn, f"SELECT sherd_cancel_job({h.job})")
             query(conn, "ALTER TABLE tenants ADD x int")
         with HeldUp(c, "invoices", NEW_KEY, "23502"):
             query(conn, "INSERT INTO invoices VALUES (1, 11)")
         query(conn, "ALTER TABLE invoices ADD x int")
         query(conn, create_slot("a"))
+
+
+def await_blockers(look: connection, pid: int, blocker: int) -> None:
+    await_that(lambda: query(look, WAIT, [pid]) == [("relation", [blocker])], f"{pid} waits for {blocker}")
+
+
+def cycles_end(c: Cluster) -> None:
+    """The job waits for its reader, who waits for a session that waits for the job."""
+    with fresh(c) as conn:
+        look = c.connect(3)
+        query(conn, "INSERT INTO other VALUES (1)")
+        with HeldUp(c, "invoices", NEW_KEY) as h:
+            pid, mover = conn.get_backend_pid(), h.mover.get_backend_pid()
+            await_blockers(look, mover, h.user.get_backend_pid())
+            query(h.user, "SET deadlock_timeout = '1min'")  # The other one is the victim.
+            for held, wanted in [("ALTER TABLE other ADD x int", "TABLE other"), ("TABLE other", "LOCK other"),
+                                 ("DELETE FROM other", "DELETE FROM other"), ("SELECT pg_advisory_xact_lock(7)",) * 2]:
+                query(conn, f"BEGIN; {held}")
+                change = POOL.submit(refused, conn, "ALTER TABLE invoices ADD x int", "40P01")
+                await_blockers(look, pid, mover)
+                same([(h.job,)], query(look, "SELECT job_id FROM sherd_lock_waits WHERE job_id = %s", [h.job]))
+                reader = POOL.submit(query, h.user, f"SAVEPOINT s; {wanted}; ROLLBACK TO s")
+                change.result(20)
+                query(conn, "ROLLBACK")
+                reader.result(20)
+
+
+def lone_statements_wait(c: Cluster) -> None:
+    with fresh(c) as conn:
+        query(conn, """CREATE TABLE parted (id int PRIMARY KEY, v int) PARTITION BY LIST (id); CREATE TABLE log (tag text);
+                       CREATE TABLE p1 PARTITION OF parted FOR VALUES IN (1); CREATE TABLE p2 PARTITION OF parted DEFAULT;
+                       CREATE FUNCTION note() RETURNS event_trigger LANGUAGE plpgsql AS 'BEGIN INSERT INTO log VALUES (tg_tag); END'""")
+        pid, look = conn.get_backend_pid(), c.connect(3)
+        for shards, sql in enumerate(["CREATE INDEX ON parted (v)", "DO 'BEGIN PERFORM FROM p1; ALTER TABLE parted ADD w int; END'",
+                                      "ALTER TABLE p1 SET (shards = 5)"], 2):
+            if shards == 4:
+                query(conn, "CREATE EVENT TRIGGER e ON ddl_command_start EXECUTE FUNCTION note()")
+            with HeldUp(c, "p1", f"SET (sharding = 'hash', shards = {shards})") as h:
+                change = POOL.submit(query, conn, sql)
+                await_blockers(look, pid, h.mover.get_backend_pid())
+            change.result(60)
+        query(conn, "DROP EVENT TRIGGER e")
+        same([(2,)], query(conn, "SELECT count(*) FROM log"))
+
+
+def tables_that_return_to_slices(c: Cluster) -> None:
+    with fresh(c) as conn:
+        query(conn, """CREATE TABLE top (id int, k int NOT NULL) PARTITION BY RANGE (id);
+                       CREATE TABLE part PARTITION OF top (PRIMARY KEY (id)) DEFAULT; CREATE TABLE t (LIKE part INCLUDING ALL);
+                       CREATE TABLE never (LIKE t INCLUDING ALL); CREATE PUBLICATION p FOR TABLE top, t""")
+        query(conn, "SELECT pg_create_logical_replication_slot('a', 'pgoutput')")
+        query(conn, """SELECT pg_logical_slot_peek_binary_changes('a', NULL, NULL, 'proto_version', '1', 'publication_names', 'p',
+                                                                  'slice', '1/2')""")
+        rekey = "ALTER TABLE {0} DROP CONSTRAINT {0}_pkey, ADD PRIMARY KEY (k)".format
+        for table, leave in ("part", "ALTER TABLE top DETACH PARTITION part"), ("t", "ALTER PUBLICATION p DROP TABLE t"):
+            refused(conn, f"{leave}; {rekey(table)}", "55000", "other slices")
+            query(conn, leave)
+            query(conn, f"ALTER TABLE {table} SET (sharding = 'hash', shards = 2)")
+            refused(conn, rekey(table), "55000", "other slices")
+        query(conn, rekey("never"))
+        query(conn, "DROP PUBLICATION p")
+        query(conn, create_slot("b"))
+        query(conn, "ALTER TABLE other SET UNLOGGED")
+        refused(conn, "ALTER TABLE other ALTER id TYPE text", "55000", "other slices")
 
 
 def slots(c: Cluster) -> None:
@@ -142,6 +198,7 @@ def resumed_job(c: Cluster) -> None:
 if __name__ == "__main__":
     with Cluster() as cluster:
         code = run_cases([(f.__name__, lambda f=f: f(cluster))
-                          for f in (changes_wait, both_targets_wait, the_end_of_a_job_frees_its_tables, slots, resumed_job)
+                          for f in (changes_wait, both_targets_wait, the_end_of_a_job_frees_its_tables, cycles_end,
+                                    lone_statements_wait, tables_that_return_to_slices, slots, resumed_job)
                           if f.__name__ in sys.argv or len(sys.argv) == 1])
     sys.exit(code)

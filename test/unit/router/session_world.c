@@ -409,6 +409,22 @@ struct status *schema_wait_pause(struct fiber *f, struct schema_wait *w, uint64_
     return fiber_sleep(f, ms_to_ns(ms));
 }
 
+uint64_t move_of_deadlock(const struct schema_txn *s)
+{
+    (void)s;
+    return 0;
+}
+
+struct status *move_await_between_tries(struct fiber *f, struct early_locks *early, uint64_t job_id,
+                                        uint64_t timeout_ms)
+{
+    (void)f;
+    (void)early;
+    (void)job_id;
+    (void)timeout_ms;
+    return NULL;
+}
+
 bool lock_queue_is_empty(struct router *r)
 {
     (void)r;
