@@ -352,6 +352,13 @@ struct status *literal_fixed(void *ctx, const struct literal *x, const char **ou
     if (type_names_object(x->type)) {
         return literal_bound(d, x, out);
     }
+    if (x->type == TYPE_REGROLE) { /* It would mean each later role of that name. */
+        return fixing->origin == TEXT_OF_CATALOG
+                   ? NULL
+                   : status_hint(status_new(UNSUPPORTED,
+                                            "constant of the type regrole cannot be used here"),
+                                 "To look the name up at each use, write 'name'::text::regrole.");
+    }
     if (x->type != TYPE_INTERVAL) {
         TRY(read_literal(d, fixing->origin, x, &v));
         struct type_io plain = literal_output_io(d);

@@ -291,3 +291,13 @@ ALTER TABLE rented.t ALTER a ADD GENERATED ALWAYS AS IDENTITY
 ALTER TABLE rented.t ADD UNIQUE USING INDEX ready
 ALTER TABLE rented.t ALTER a TYPE bigint
 RESET ROLE; DROP TABLE rented.t; DROP SCHEMA rented; DROP ROLE tenant
+-- A definition must not keep the name of a role as a constant.
+RESET SESSION AUTHORIZATION; RESET ROLE; CREATE TABLE acc_constants (r regrole)
+DO $$ BEGIN CREATE VIEW acc_named AS SELECT 'pg_monitor'::regrole; EXCEPTION WHEN feature_not_supported THEN RAISE '%', SQLERRM; END $$
+DO $$ BEGIN ALTER TABLE acc_constants ALTER r SET DEFAULT 'pg_monitor'; EXCEPTION WHEN feature_not_supported THEN RAISE '%', SQLERRM; END $$
+DO $$ BEGIN ALTER TABLE acc_constants ADD CHECK (r <> 'pg_monitor'::regrole); EXCEPTION WHEN feature_not_supported THEN RAISE '%', SQLERRM; END $$
+DO $$ BEGIN CREATE POLICY named ON acc_constants USING (pg_has_role('pg_monitor'::regrole, 'USAGE')); EXCEPTION WHEN feature_not_supported THEN RAISE '%', SQLERRM; END $$
+DO $$ BEGIN CREATE FUNCTION acc_named() RETURNS oid RETURN 'pg_monitor'::regrole; EXCEPTION WHEN feature_not_supported THEN RAISE '%', SQLERRM; END $$
+CREATE TABLE acc_copied AS SELECT 'pg_monitor'::regrole
+ALTER TABLE acc_constants ALTER r SET DEFAULT 'pg_monitor'::text::regrole
+DROP TABLE acc_constants, acc_copied
