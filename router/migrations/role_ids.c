@@ -3,7 +3,7 @@
  *
  * 1. Both forms mean the same role, so it takes no locks and raises no version. Each change compares the
  *    revisions of its descriptors, so any number of nodes may work at once, and be killed at any step.
- * 2. It leaves a table or a schema alone while a schema change has it.
+ * 2. It leaves a table or a schema alone while a schema change has it. A move of rows would begin anew.
  * 3. It skips temporary objects, which end with their sessions, and names that no role has.
  * 4. Nothing depends on its having finished: ALTER ROLE ... RENAME converts what still has the role's name.
  */
@@ -11,6 +11,7 @@
 
 #include "base/turn.h"
 #include "catalog/site.h"
+#include "ddl/copy/copy_job.h"
 #include "exec/exec.h"
 #include "metadata/key_kinds.h"
 
@@ -41,6 +42,23 @@ static bool is_being_changed(const struct key_info *kind, const void *descriptor
             ((const Sherd__V1__SchemaDesc *)descriptor)->changing_job != 0);
 }
 
+/* A move that began before cluster version 13 is not noted in its tables, so this reads the plans. */
+static struct status *is_being_moved(struct ddl *d, uint32_t table_id, bool *out)
+{
+    SCOPED_ARENA(a);
+    struct records jobs = jobs_list(d->router, a);
+    for (int i = 0; i < jobs.n; i++) {
+        const Sherd__V1__MovePlan *plan = ((const Sherd__V1__ArchiveJob *)jobs.v[i])->move;
+        for (size_t k = 0; plan != NULL && k < plan->n_tables; k++) {
+            Sherd__V1__TableDesc *t = NULL;
+            TRY(pb_unpack(&sherd__v1__table_desc__descriptor, a, pb_slice(plan->tables[k]->old),
+                          (void **)&t));
+            *out |= t->id == table_id;
+        }
+    }
+    return NULL;
+}
+
 static bool is_temporary(const struct catalog *c, const struct key_info *kind, struct key_ids ids)
 {
     const Sherd__V1__SchemaDesc *schema =
@@ -68,7 +86,11 @@ static struct status *convert(struct ddl *d, struct slice key, size_t *io_bytes,
     if (slice_eq(value, old)) {
         return NULL;
     }
-    if (is_being_changed(kind, m)) {
+    bool is_busy = is_being_changed(kind, m);
+    if (kind->kind == KEY_KIND_TABLE) {
+        TRY(is_being_moved(d, ((const Sherd__V1__TableDesc *)m)->id, &is_busy));
+    }
+    if (is_busy) {
         *io_is_done = false;
         return NULL;
     }
