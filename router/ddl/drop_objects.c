@@ -129,7 +129,7 @@ static struct status *refuse(struct ddl *d, const struct closure *c, int ntarget
 static void notify_cascade(struct ddl *d, const struct closure *c)
 {
     int n = count_reported(c);
-    if (n == 0) {
+    if (n == 0 || d->x->env.fires_no_triggers) { /* The client has not written that statement. */
         return;
     }
     const char *lines = report_lines(d, c, false);

@@ -924,8 +924,8 @@ struct status *constraints_again(struct fiber *f, struct session *s,
 /* ---- temporary.c ---- */
 /* Drops its temporary tables. */
 void temporary_forget(struct session *s);
-/* DISCARD TEMP hides the temporary schema at once, and the commit drops it. */
-void temporary_discard(struct session *s);
+/* DISCARD TEMP. A transaction that cannot write only hides the temporary schema, and its commit drops that. */
+struct status *temporary_discard(struct fiber *f, struct session *s) STATUS_MUST_CHECK;
 /* Undoes the discards since discarded_temp had this length. */
 void temporary_undo_to(struct session *s, size_t length);
 void temporary_txn_end(struct session *s, bool committed);

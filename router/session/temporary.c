@@ -4,9 +4,11 @@
  */
 #include "session_internal.h"
 
+#include "catalog/site.h"
 #include "ddl/table/temporary.h"
 #include "identity.h"
 #include "router_internal.h"
+#include "routine/routine_frame.h"
 #include "schema/change.h"
 
 #include "analyze/analyze.h"
@@ -19,7 +21,7 @@ void session_use_temporary(struct session *s, uint32_t schema_id, bool ends_by_c
     s->search_path_revision = 0; /* it is found anew */
 }
 
-void temporary_discard(struct session *s)
+static void hide_schema(struct session *s)
 {
     if (s->temp_schema != 0) {
         buf_put(&s->discarded_temp, &s->temp_schema, sizeof(s->temp_schema));
@@ -79,7 +81,7 @@ void temporary_txn_end(struct session *s, bool committed)
 
 void temporary_forget(struct session *s)
 {
-    temporary_discard(s);
+    hide_schema(s);
     temporary_txn_end(s, true);
 }
 
@@ -123,6 +125,37 @@ static struct status *run(struct fiber *f, struct session *s, const char *what, 
     parsed_free(p);
     buf_deinit(&text);
     return st;
+}
+
+static struct status *discard_step(struct fiber *f, struct attempt *a)
+{
+    struct session *s = a->s;
+    SCOPED_BUF(schema);
+    TRY(attempt_begin(f, a, NULL, false, NULL));
+    struct catalog *c = session_catalog(s);
+    if (catalog_schema_by_id(c, s->temp_schema) != NULL) {
+        buf_printf(&schema, "IF EXISTS pg_temp_%u CASCADE", s->temp_schema);
+    }
+    catalog_unref(c);
+    TRY(run(f, s, "DROP SCHEMA", &schema));
+    return a->is_alone ? session_end_implicit(f, s) : NULL;
+}
+
+struct status *temporary_discard(struct fiber *f, struct session *s)
+{
+    if (s->temp_schema != 0 && !status_consume(routine_may_write(s, "DISCARD")) &&
+        !status_consume(site_need_writable(s->router, "DISCARD")) &&
+        !status_consume(session_may_write(s, "DISCARD"))) {
+        struct attempt drop = {.s = s,
+                               .step = discard_step,
+                               .rungs = 1U << AGAIN_NEW_TXN,
+                               .is_alone = s->state == STATE_ONE && s->inner.depth == 0,
+                               .is_schema_change = true};
+        TRY(portals_settle(f, s));
+        TRY(again_run(f, &drop));
+    }
+    hide_schema(s);
+    return NULL;
 }
 
 struct status *temporary_before_commit(struct fiber *f, struct session *s)

@@ -1112,7 +1112,7 @@ struct status *settings_statement(struct fiber *f, struct session *s, const void
             temporary_forget(s);
         }
         if (n->discard_stmt->target == PG_QUERY__DISCARD_MODE__DISCARD_TEMP) {
-            temporary_discard(s);
+            TRY(temporary_discard(f, s));
         }
         if (n->discard_stmt->target == PG_QUERY__DISCARD_MODE__DISCARD_ALL ||
             n->discard_stmt->target == PG_QUERY__DISCARD_MODE__DISCARD_SEQUENCES) {
