@@ -98,21 +98,19 @@ static struct status *check_notes(struct session *s, struct slice notes, struct 
 
 /* ---- transactions that give names to roles ---- */
 
-/* *out_changed is the revision of CRON_KEY_CHANGED for which the answer holds. */
 static struct status *find_unbound_job(struct fiber *f, struct router *r, const char *name,
-                                       uint64_t *out_changed, bool *out_is_found)
+                                       bool *out_is_found)
 {
     TRY(meta_refresh(f, r->meta));
     SCOPED_ARENA(a);
     SCOPED_CATALOG(c, r);
     const Sherd__V1__TableDesc *jobs = cron_job_table(c);
     struct slice stamp = slice_str("");
-    uint64_t synced = 0;
-    *out_changed = 0;
+    uint64_t changed = 0, synced = 0;
     *out_is_found = false;
-    (void)meta_get(r->meta, slice_str(CRON_KEY_CHANGED), NULL, out_changed);
+    (void)meta_get(r->meta, slice_str(CRON_KEY_CHANGED), NULL, &changed);
     (void)meta_get(r->meta, slice_str(CRON_KEY_SYNCED), &stamp, &synced);
-    if (jobs == NULL || (synced >= *out_changed && !slice_eq(stamp, slice_str(CRON_UNFINISHED)))) {
+    if (jobs == NULL || (synced >= changed && !slice_eq(stamp, slice_str(CRON_UNFINISHED)))) {
         return NULL;
     }
     struct internal *own = NULL;
@@ -130,12 +128,11 @@ static struct status *find_unbound_job(struct fiber *f, struct router *r, const 
 }
 
 /* The wait is bounded, because the scheduler may itself be waiting for a lock of this transaction. */
-static struct status *await_binding(struct fiber *f, struct router *r, const char *name,
-                                    uint64_t *out_changed)
+static struct status *await_binding(struct fiber *f, struct router *r, const char *name)
 {
     for (int waited_ms = 0; waited_ms < BINDING_WAIT_MS; waited_ms += BINDING_POLL_MS) {
         bool is_unbound = false;
-        TRY(find_unbound_job(f, r, name, out_changed, &is_unbound));
+        TRY(find_unbound_job(f, r, name, &is_unbound));
         if (!is_unbound) {
             return NULL;
         }
@@ -146,25 +143,85 @@ static struct status *await_binding(struct fiber *f, struct router *r, const cha
         "Unschedule them in a transaction of their own, and try again.");
 }
 
+#define IS_OF_NAME " WHERE active AND username = $1"
+
+/* The timeout ends a wait for a lock of the transaction that gives the name. */
+static struct status *deactivate_in(struct fiber *f, struct internal *own, const char *name)
+{
+    static const char deactivate[] =
+        "WITH j AS (UPDATE cron.job SET active = false" IS_OF_NAME " RETURNING *) "
+        "INSERT INTO cron.job_run_details (jobid, database, username, command, status, "
+        "return_message, start_time, end_time) SELECT jobid, database, username, command, "
+        "'failed', "
+        "'the job was deactivated because its role no longer exists', now(), now() FROM j "
+        "ON CONFLICT DO NOTHING";
+    SCOPED_ARENA(a);
+    struct internal_result found = {0};
+    TRY(internal_script(f, own, arena_printf(a, "SET lock_timeout = %d", BINDING_WAIT_MS)));
+    TRY(internal_run(f, own, INTERNAL_SQL("SELECT 1 FROM cron.job" IS_OF_NAME, internal_text(name)),
+                     a, &found));
+    if (found.row_count == 0) {
+        return NULL;
+    }
+    return internal_run(f, own, INTERNAL_SQL(deactivate, internal_text(name)), a, &found);
+}
+
+/* Rule 3, for one database. */
+static struct status *deactivate_dormant(struct fiber *f, struct router *r, const struct catalog *c,
+                                         const Sherd__V1__TableDesc *jobs, const char *name)
+{
+    const char *database = catalog_database_by_id(c, jobs->database_id)->name;
+    struct internal_login login = {OWNER_OF(c, jobs), database, CRON_SCHEDULER, true};
+    struct internal *own = NULL;
+    struct status *st = internal_open(f, r, login, &own);
+    st = st != NULL ? st : deactivate_in(f, own, name);
+    internal_close(f, own);
+    SCOPED_CATALOG(now, r);
+    if (st == NULL || catalog_table_by_id(now, jobs->id) == NULL) {
+        status_free(st);
+        return NULL;
+    }
+    return status_wrap(st, "could not check the pg_cron jobs of database \"%s\"", database);
+}
+
+/* is_taken: another role has the name, and can schedule jobs until this commit. */
+static struct status *clear_name(struct fiber *f, struct session *s,
+                                 const struct catalog *committed, const char *name, bool is_taken,
+                                 struct change *change)
+{
+    struct database_list all = databases_of(committed, change->a);
+    const Sherd__V1__TableDesc *in_force = cron_job_table(committed);
+    uint64_t changed = 0;
+    bool has_any = false;
+    if (is_taken) {
+        TRY(meta_refresh(f, s->router->meta));
+        (void)meta_get(s->router->meta, slice_str(CRON_KEY_CHANGED), NULL, &changed);
+    }
+    for (int i = 0; i < all.n; i++) {
+        const Sherd__V1__TableDesc *jobs = cron_job_table_in(committed, all.v[i]);
+        if (jobs != NULL && !schema_owns(s->schema, jobs->id)) {
+            has_any = true;
+            TRY(in_force != NULL && jobs->id == in_force->id
+                    ? await_binding(f, s->router, name)
+                    : deactivate_dormant(f, s->router, committed, jobs, name));
+        }
+    }
+    if (has_any && is_taken) {
+        change_compare(change, slice_str(CRON_KEY_CHANGED), changed);
+    }
+    return NULL;
+}
+
 static struct status *check_new_names(struct fiber *f, struct session *s, struct change *change)
 {
     SCOPED_CATALOG(committed, s->router);
     struct slice value;
     for (int at = 0; schema_next_logged(s->schema, slice_str("role/"), &at, &value);) {
-        const Sherd__V1__TableDesc *jobs = cron_job_table(committed);
-        if (jobs == NULL || schema_owns(s->schema, jobs->id)) {
-            break;
-        }
         Sherd__V1__RoleDesc *role = NULL;
-        uint64_t changed = 0;
         TRY(pb_unpack(&sherd__v1__role_desc__descriptor, change->a, value, (void **)&role));
         const Sherd__V1__RoleDesc *former = catalog_role(committed, slice_str(role->name));
-        if (former != NULL && former->oid == role->oid) {
-            continue;
-        }
-        TRY(await_binding(f, s->router, role->name, &changed));
-        if (former != NULL) { /* It can schedule jobs until this commit. */
-            change_compare(change, slice_str(CRON_KEY_CHANGED), changed);
+        if (former == NULL || former->oid != role->oid) {
+            TRY(clear_name(f, s, committed, role->name, former != NULL, change));
         }
     }
     return NULL;

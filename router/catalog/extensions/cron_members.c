@@ -69,7 +69,12 @@ static bool is_superuser(const struct catalog *c, uint32_t role)
 
 const Sherd__V1__TableDesc *cron_job_table(const struct catalog *c)
 {
-    const Sherd__V1__DatabaseDesc *db = cron_database(c);
+    return cron_job_table_in(c, cron_database(c));
+}
+
+const Sherd__V1__TableDesc *cron_job_table_in(const struct catalog *c,
+                                              const Sherd__V1__DatabaseDesc *db)
+{
     const Sherd__V1__SchemaDesc *schema = db != NULL ? schema_of(c, db->id) : NULL;
     const Sherd__V1__TableDesc *t =
         schema != NULL ? catalog_table(c, schema->id, slice_str("job")) : NULL;

@@ -16,6 +16,9 @@ const Sherd__V1__DatabaseDesc *cron_database(const struct catalog *c);
 const Sherd__V1__DatabaseDesc *cron_database_without(const struct catalog *c, uint32_t database_id);
 /* Its table cron.job. NULL unless superusers own it and its schema, since it names the role of a job. */
 const Sherd__V1__TableDesc *cron_job_table(const struct catalog *c);
+/* The same of any database, whose jobs may not run at present. db may be NULL. */
+const Sherd__V1__TableDesc *cron_job_table_in(const struct catalog *c,
+                                              const Sherd__V1__DatabaseDesc *db);
 /* The column of schedules if t is the cron.job of any database, or else NULL. */
 const Sherd__V1__ColumnDesc *cron_schedule_column(const struct catalog *c,
                                                   const Sherd__V1__TableDesc *t);
