@@ -4,7 +4,7 @@
  *
  *   branch_moment.c   the moment, and the parent's catalog at that moment
  *   branch_plan.c     which tables share their rows, and the base of each of their indexes
- *   branch_access.c   the option COPY_ACCESS, and renamed roles
+ *   branch_access.c   the option COPY_ACCESS
  *   branch_fill.c     what the shards get before the branch is published
  */
 #ifndef ROUTER_ARCHIVE_BRANCH_H
@@ -28,9 +28,6 @@ struct status *branch_plan(struct planning *p, struct arena *a,
 /* Gives the copy the grants on its template, and the settings, as they are now, if COPY_ACCESS asks
  * for that. The copy of a dropped database is closed to PUBLIC. */
 struct status *branch_copy_access(struct planning *p) STATUS_MUST_CHECK;
-/* A restore finds roles by their names. This gives the roles of the moment their present names,
- * so that what a renamed role had does not pass to another role with its old name. */
-void branch_follow_renames(struct planning *p);
 /* Gives the copy the placement rule of its template. */
 struct status *branch_inherit_rule(struct planning *p) STATUS_MUST_CHECK;
 

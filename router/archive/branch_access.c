@@ -107,27 +107,3 @@ struct status *branch_copy_access(struct planning *p)
     }
     return NULL;
 }
-
-/* ---- roles that were renamed or dropped after the moment ---- */
-
-/* A dropped role comes back under another name if a later role has taken its own. */
-static char *present_name(const struct planning *p, const struct object *role)
-{
-    const Sherd__V1__RoleDesc *now = catalog_role_by_id(p->d->catalog, role->id);
-    if (now != NULL) {
-        return now->name;
-    }
-    return catalog_role(p->d->catalog, slice_str(role->name)) != NULL
-               ? arena_printf(p->d->a, "dropped_role_%u", role->id)
-               : role->role->name;
-}
-
-void branch_follow_renames(struct planning *p)
-{
-    EACH_OBJECT(o, p)
-    {
-        if (o->kind == KIND_ROLE) {
-            o->name = o->role->name = present_name(p, o);
-        }
-    }
-}

@@ -9,6 +9,7 @@
 #include "base/loop/parking.h"
 #include "catalog/catalog_names.h"
 #include "catalog/definition.h"
+#include "catalog/extensions/cron_members.h"
 #include "catalog/extensions/reference_systems.h"
 #include "catalog/names.h"
 #include "catalog/permitted.h"
@@ -20,6 +21,7 @@
 
 #define OUTDATED_COLUMN "generated column \""
 #define KEEPS_OLD_VALUES OUTDATED_COLUMN "%s\" keeps its old values"
+#define JOBS_REASON "their roles have been renamed or are missing"
 #define SPATIAL_REASON "with this cluster's GEOS and PROJ, "
 
 struct spatial_rule {
@@ -46,6 +48,7 @@ struct derived {
     bool reads_change;
     struct spatial_rule *spatial; /* those that no row has violated yet */
     bool has_listed_spatial, calls_spatial;
+    const Sherd__V1__ColumnDesc *job_role, *job_is_active; /* set if derived_checks_jobs() */
 };
 
 static bool selects_search(uint32_t oid)
@@ -151,6 +154,10 @@ struct derived *derived_open(struct fiber *f, const struct restore *x,
     w->row = (struct batch){.ncols = (int)t->n_columns, .nrows = 1, .cap = 1};
     w->row.cols = ARENA_ARRAY(a, struct datum *, t->n_columns);
     w->row.types = ARENA_ARRAY(a, uint32_t, t->n_columns);
+    if (x->plan->checks_jobs && cron_schedule_column(w->env.catalog, t) != NULL) {
+        w->job_role = table_column(t, "username");
+        w->job_is_active = table_column(t, "active");
+    }
     return w;
 }
 
@@ -327,6 +334,33 @@ static uint32_t map_value(const void *ctx, uint32_t oid)
     return fresh;
 }
 
+bool derived_checks_jobs(const struct derived *w)
+{
+    return w->job_role != NULL && w->job_role->type == TYPE_TEXT && w->job_is_active != NULL &&
+           w->job_is_active->type == TYPE_BOOL;
+}
+
+bool derived_is_of_jobs(const Sherd__V1__OmittedIndex *x)
+{
+    return strcmp(x->reason, JOBS_REASON) == 0;
+}
+
+static struct status *check_job(struct derived *w, struct datum *row)
+{
+    const struct datum *role = &row[w->job_role->ordinal];
+    struct datum *is_active = &row[w->job_is_active->ordinal];
+    if (role->is_null || is_active->is_null || is_active->i == 0) {
+        return NULL;
+    }
+    for (size_t i = 0; i < w->x->plan->n_job_role_names; i++) {
+        if (slice_eq(datum_slice(role), slice_str(w->x->plan->job_role_names[i]))) {
+            return NULL;
+        }
+    }
+    *is_active = datum_bool(false);
+    return report(w, w->t->id, JOBS_REASON);
+}
+
 struct status *derived_renumber(struct derived *w, struct arena *a, const struct row_column *from,
                                 struct datum *row)
 {
@@ -341,6 +375,9 @@ struct status *derived_renumber(struct derived *w, struct arena *a, const struct
         row[i] = w->t->columns[i]->dropped ? DATUM_NULL : row[i];
         TRY(value_renumber(a, &ids, from[i].type, &row[i]));
         has_changes |= w->is_changed[i];
+    }
+    if (derived_checks_jobs(w)) {
+        TRY(check_job(w, row));
     }
     if (!has_changes) {
         return NULL;

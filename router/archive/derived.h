@@ -24,6 +24,9 @@ struct derived *derived_open(struct fiber *f, const struct restore *x,
 /* `from` is the layout that the row was decoded with. */
 struct status *derived_renumber(struct derived *w, struct arena *a, const struct row_column *from,
                                 struct datum *row) STATUS_MUST_CHECK;
+/* Whether the table is a cron.job, of which derived_renumber() deactivates the jobs that have lost their roles. */
+bool derived_checks_jobs(const struct derived *w);
+bool derived_is_of_jobs(const Sherd__V1__OmittedIndex *x);
 /* The backup may come from a cluster with another GEOS or other grids. This reports the generated columns,
  * checks and bounds that call GEOS or PROJ, and that the row does not satisfy here. It changes nothing. */
 struct status *derived_test_spatial(struct derived *w, struct arena *a,

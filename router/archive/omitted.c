@@ -294,6 +294,9 @@ static struct status *give_up_rule(struct ddl *d, const Sherd__V1__TableDesc *t,
         hint = "Create a new partition, and insert these rows into the parent. Then validate any "
                "foreign keys to the parent, which are NOT VALID.";
         TRY(detach(d, t));
+    } else if (derived_is_of_jobs(x)) {
+        result = "has jobs that were deactivated";
+        hint = "cron.alter_job() can assign a role and activate them.";
     } else if (derived_is_spatial(x)) {
         result = "is restored unchanged";
         hint = "Restore into a cluster with the original sql.geos_version and grids, or correct "

@@ -1,9 +1,10 @@
 /* What a restore takes, and under which ids: see plan.h. */
-#include "branch.h"
 #include "analyze/routine/index_code.h"
+#include "branch.h"
 #include "derived.h"
 #include "plan_record.h"
 #include "restore_schedules.h"
+#include "role_match.h"
 
 #include "catalog/acl.h"
 #include "analyze/analyze.h"
@@ -195,6 +196,11 @@ static struct status *read_table(struct planning *p, struct object *o)
             !index_code_is_current(p->d->catalog, object_table(o))) {
             o->copy_reason = "The functions in its indexes may have used another version of GEOS.";
         }
+        const struct object *schema = object_with(p, o->schema_id);
+        if (w->request->options.as_of != 0 && strcmp(o->name, "job") == 0 && schema != NULL &&
+            strcmp(schema->name, "cron") == 0) {
+            o->copy_reason = "Its rows have the names of roles.";
+        }
     }
     if (!may_share || o->copy_reason != NULL) {
         forget_storage(p->d->a, object_table(o));
@@ -384,7 +390,7 @@ static void need_role(struct planning *p, struct object *o)
     o->role->name = name;
     o->role->oid = o->id;
     o->role->is_limited = o->is_taken = true;
-    if (p->wish->level != LEVEL_WHOLE) {
+    if (p->wish->level != LEVEL_WHOLE && !role_is_in_doubt(p, o)) {
         plan_notice(p, "role \"%s\" is created, without login or memberships", name);
     }
 }
@@ -822,6 +828,7 @@ static struct status *store(struct planning *p, struct job_run *run)
     for (size_t i = 0; i < plan.n_role_names; i++) {
         plan.role_names[i] = arena_strdup(now.a, role_name(p->d->catalog, plan.roles[i]));
     }
+    roles_list_for_jobs(p, now.a, &plan);
     TRY(plan_writer_finish(w, &plan, &now, run->job->id));
     TRY(job_own(&now, run));
     if (p->wish->is_branch && bug_on(BUG_BRANCH_HOLD_GAP)) {
@@ -856,9 +863,7 @@ static struct status *plan_objects(struct ddl *d, const struct restore_wish *wis
     *p = (struct planning){.d = d, .wish = wish};
     p->owners.a = p->ids.a = p->roles.a = p->replaced.a = p->traits.a = p->settings.a = d->a;
     TRY(read_objects(p));
-    if (wish->request != NULL) {
-        branch_follow_renames(p);
-    }
+    TRY(roles_match(p));
     TRY(hash_names(p));
     bind_roles(p);
     TRY(wish->level == LEVEL_TABLE  ? choose_tables(p)
@@ -867,10 +872,12 @@ static struct status *plan_objects(struct ddl *d, const struct restore_wish *wis
     TRY(cut_role_cycles(p));
     TRY(cut_tables(p));
     TRY(choose_rest(p));
+    TRY(roles_confirm(p));
     TRY(check_slots(p));
     warn_of_cycles(p);
     TRY(name_roles(p));
     TRY(renumber_all(p));
+    roles_remember(p);
     TRY(wish->level == LEVEL_TABLE ? place_tables(p) : NULL);
     TRY(wish->request != NULL ? branch_copy_access(p) : NULL);
     TRY(wish->is_branch ? branch_inherit_rule(p) : NULL);
@@ -953,6 +960,7 @@ struct status *template_plan(struct fiber *f, struct job_run *run)
                                 .pauses_jobs = x->options.pauses_jobs,
                                 .pauses_by_default =
                                     x->options.as_of != 0 && !x->options.names_pause,
+                                .role_rule = ROLES_BY_ID,
                                 .request = x,
                                 .is_branch = x->is_branch};
     struct status *st = restore_plan(f, run, &wish);

@@ -13,6 +13,8 @@
 #include "jobs.h"
 #include "metadata/special_tables.h"
 
+enum role_rule { ROLES_BY_EVIDENCE, ROLES_BY_ID, ROLES_BY_NAME }; /* see role_match.h */
+
 struct restore_wish {
     const struct plan_env *env; /* of who asks; NULL with LEVEL_WHOLE */
     enum level level;
@@ -28,6 +30,8 @@ struct restore_wish {
     bool is_branch;
     bool pauses_by_default; /* as pauses_jobs, but only where something is scheduled */
     bool is_of_other_cluster;
+    enum role_rule role_rule;
+    uint64_t origin;          /* of the backup's roles, as in ddl/access/former_roles.h */
     struct session *verifier; /* gets the warnings of a dry plan; or NULL */
     bool is_dry; /* see restore_plan_dry() */
 };
@@ -63,6 +67,8 @@ struct planning {
     uint32_t spare_ids;    /* RANGE_CODES ids that nothing will have; 0: not needed yet */
     struct object **named; /* RESTORE TABLE: of each target */
     struct key_set names;     /* for object_named() */
+    struct key_set role_names;   /* as in the backup: the index of the object */
+    struct id_map doubted_roles; /* by their ids in the backup */
     struct id_map replaced;   /* the ids here of what the restore replaces */
     struct id_map traits;     /* id of a special table in the backup: its enum table_trait */
     struct id_map settings;   /* id of a database here: 1 + index of its settings */

@@ -1,5 +1,5 @@
-/* RESTORE ROLES and RESTORE ROLE, and the roles of every other restore. Roles are matched by name. */
-#include "plan.h"
+/* RESTORE ROLES and RESTORE ROLE, and the roles of every other restore. They have their present names (role_match.h). */
+#include "role_match.h"
 
 #include "analyze/analyze.h"
 #include "catalog/acl.h"
@@ -188,7 +188,7 @@ struct status *choose_roles(struct planning *p)
             "Only a backup of the cluster has the roles with their passwords.");
     }
     for (int i = 0; i < w->ntargets; i++) {
-        struct object *o = object_named(p, KIND_ROLE, 0, w->targets[i].is.name);
+        struct object *o = role_named_in_backup(p, w->targets[i].is.name);
         if (o == NULL) {
             return not_in_backup(p, "role", "42704", w->targets[i].is.name);
         }

@@ -22,6 +22,7 @@
 #include "base/log.h"
 #include "base/turn.h"
 #include "catalog/fields.h"
+#include "ddl/access/role_names.h"
 #include "ddl/type/type.h"
 #include "metadata/bases.h"
 #include "metadata/key_kinds.h"
@@ -31,7 +32,6 @@
 #include "schema/logging.h"
 #include "schema/ranges.h"
 #include "schema/references.h"
-#include "schema/role_uses.h"
 #include "schema/schema_job.h"
 
 const Sherd__V1__TableDesc *restore_fresh_table(const struct restore *x, size_t i, struct arena *a)
@@ -151,33 +151,17 @@ static struct status *overtaken(void)
 }
 
 /* A plan from before cluster version 13 has names (catalog/role_refs.h), and must not have a former one. */
-static struct status *refuse_role_name(struct fiber *f, const Sherd__V1__MetaTxnRequest *change,
-                                       const char *name)
-{
-    for (size_t i = 0; i < change->n_puts; i++) {
-        const struct key_info *kind = key_info_of(pb_slice(change->puts[i]->key));
-        if (kind->cache == KEY_CACHE_DECODED) {
-            SCOPED_ARENA(a);
-            void *descriptor = NULL;
-            TRY(pb_unpack(kind->type, a, pb_slice(change->puts[i]->value), &descriptor));
-            if (role_refs_have_name(descriptor, name)) {
-                return overtaken();
-            }
-        }
-        TRY(turn_share(f));
-    }
-    return NULL;
-}
-
 static struct status *refuse_former_name(const struct restore *x, const char *name)
 {
+    bool has_name = false;
     for (struct slice pages = x->pages; pages.len > 0;) {
         SCOPED_ARENA(a);
         Sherd__V1__RestorePlan *page = NULL;
         TRY(plan_record_next(&pages, a, &page));
-        TRY(refuse_role_name(x->d->f, page->change, name));
+        TRY(role_names_find(x->d->f, page->change, name, &has_name));
     }
-    return refuse_role_name(x->d->f, x->plan->change, name);
+    TRY(role_names_find(x->d->f, x->plan->change, name, &has_name));
+    return has_name ? overtaken() : NULL;
 }
 
 static struct status *check_roles(struct ddl *d, const struct restore *x)
@@ -195,7 +179,15 @@ static struct status *check_roles(struct ddl *d, const struct restore *x)
         }
         object_note_use(d, slice_str(arena_printf(d->a, "role/%s", role->name)), role->oid);
     }
-    ddl_put_bytes(d, role_uses_key_of_names(d->a), slice_str("u"));
+    for (size_t i = 0; i < plan->n_job_role_names && i < plan->n_job_role_ids; i++) {
+        const char *name = plan->job_role_names[i];
+        const Sherd__V1__RoleDesc *holder = catalog_role(d->catalog, slice_str(name));
+        if (holder != NULL && holder->oid != plan->job_role_ids[i]) {
+            return overtaken();
+        }
+        ddl_compare(d, slice_str(arena_printf(d->a, "role/%s", name)));
+    }
+    role_names_note_write(d);
     return NULL;
 }
 

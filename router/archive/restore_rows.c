@@ -150,7 +150,8 @@ struct status *restore_rows(struct fiber *f, const struct restore *x,
     ASSERT(t->version < VERSION_FILLED); /* It has not been published. */
     TRY(open_entries(&w, t));
     w.derived = derived_open(f, x, t, &w.omitted);
-    w.is_recoded = table_computes_with_ids(t, find_in_catalog, d.catalog);
+    w.is_recoded =
+        derived_checks_jobs(w.derived) || table_computes_with_ids(t, find_in_catalog, d.catalog);
     for (size_t c = 0; c < t->n_columns; c++) {
         w.is_recoded |= t->columns[c]->dropped || old->columns[c]->has_missing ||
                         type_has_ids(t->columns[c]->type);

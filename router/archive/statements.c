@@ -4,6 +4,7 @@
 #include "ownership.h"
 #include "plan.h"
 #include "restore.h"
+#include "role_match.h"
 #include "trial.h"
 
 #include "catalog/names.h"
@@ -380,13 +381,11 @@ static struct status *claim(struct ddl *d, const struct statement *s, Sherd__V1_
     return NULL;
 }
 
-/* A restore does not need the identity file. If that cannot be read, the place counts as an archive's. */
-static bool is_place_of_archive(struct ddl *d, struct place *p)
+/* A restore does not need the identity file. NULL if that cannot be read. */
+static const Sherd__V1__ArchiveIdentity *identity_if_readable(struct ddl *d, struct place *p)
 {
-    Sherd__V1__ArchiveIdentity *id;
-    return status_consume(place_get(d->f, p, ARCHIVE_IDENTITY, &sherd__v1__archive_identity__descriptor,
-                                    d->a, (void **)&id)) ||
-           id->archive_id != 0;
+    Sherd__V1__ArchiveIdentity *id = NULL;
+    return status_consume(place_identity(d->f, p, d->a, &id)) ? NULL : id;
 }
 
 /* If the newest backups are lost, only the descriptor of their archive shows it. */
@@ -421,8 +420,13 @@ static struct status *restore(struct ddl *d, struct statement *s)
     /* Jobs and TTLs would delete rows that the restore is to recover, or repeat the original's work. */
     bool pauses_by_default = true;
     bool pauses_jobs = false, is_own = true;
+    enum role_rule role_rule = ROLES_BY_EVIDENCE;
     for (int i = 0; i < c->options.n; i++) {
         const struct command_option *o = &c->options.v[i];
+        if (strcmp(o->name, "roles") == 0) {
+            TRY(role_rule_read(o->value, &role_rule));
+            continue;
+        }
         pauses_by_default &= strcmp(o->name, "pause_jobs") != 0;
         TRY(strcmp(o->name, "pause_jobs") == 0 ? pause_jobs_read(d->a, o->value, &pauses_jobs)
                                                : set_option(&options, o));
@@ -440,8 +444,9 @@ static struct status *restore(struct ddl *d, struct statement *s)
     is_own &= !status_consume(st);
     TRY(job_new(d, "", url, &job));
     job->is_restore = true;
+    const Sherd__V1__ArchiveIdentity *identity = identity_if_readable(d, p);
     if (c->level == LEVEL_CLUSTER || c->level == LEVEL_DATABASE) {
-        job->is_from_archive = is_place_of_archive(d, p);
+        job->is_from_archive = identity == NULL || identity->archive_id != 0;
     }
     job->rate_mb = options.rate_mb;
     job->claims = ARENA_ARRAY(d->a, char *, c->targets.n + 1);
@@ -460,7 +465,9 @@ static struct status *restore(struct ddl *d, struct statement *s)
                                 .moment = chain.moment,
                                 .pauses_jobs = pauses_jobs,
                                 .pauses_by_default = pauses_by_default,
-                                .is_of_other_cluster = !is_own};
+                                .is_of_other_cluster = !is_own,
+                                .role_rule = role_rule,
+                                .origin = role_origin_of(d, identity, is_own)};
     s->run->failure = restore_plan(d->f, &(struct job_run){.router = d->router, .job = s->run->record}, &wish);
     if (s->run->failure == NULL) {
         /* The job outlives its statement, whose wait will notice a cancel too. */

@@ -4,25 +4,14 @@
 #include "catalog/acl.h"
 #include "catalog_lease.h"
 #include "references.h"
-#include "schema_log.h"
 #include "schema_txn_impl.h"
 #include "table_users.h"
 #include "txn/summary.h"
 #include "txn/txn_uses.h"
 
-#define IN_USE "u"
 #define CLOSED "d"
 
-struct role_use {
-    struct role_use *older;
-    struct slice key, name;
-    uint32_t oid;
-    int mark;
-    struct access_id owned; /* of role_uses_add_owner(), whose key and owner these are; or zeros */
-    int column_lists;       /* -1: any number */
-};
-
-static struct slice use_key(struct arena *a, uint32_t oid)
+struct slice role_use_key(struct arena *a, uint32_t oid)
 {
     return meta_key_in(a, "typeuse/", oid, 4);
 }
@@ -32,26 +21,19 @@ static struct slice role_key(struct arena *a, const char *name)
     return slice_str(arena_printf(a, "role/%s", name));
 }
 
-void role_uses_add(struct schema_txn *s, const Sherd__V1__RoleDesc *role)
+void role_uses_push(struct schema_txn *s, struct role_use *use)
 {
-    const char *name = role->name;
-    uint32_t oid = role->oid;
-    for (const struct role_use *u = s->role_uses; u != NULL; u = u->older) {
-        if (u->owned.kind == 0 && u->oid == oid && slice_eq(u->name, slice_str(name))) {
-            return;
-        }
-    }
-    struct slice key = role_key(s->arena, name), own;
-    if (!schema_logged_value(s, key, &own)) { /* Otherwise the key is compared already. */
-        struct role_use *u = ARENA_NEW(s->arena, struct role_use);
-        *u = (struct role_use){.older = s->role_uses,
-                               .key = key,
-                               .name = arena_copy(s->arena, slice_str(name)),
-                               .oid = oid,
-                               .mark = schema_mark(s)};
-        s->role_uses = u;
-    }
+    use->older = s->role_uses;
+    use->mark = schema_mark(s);
+    s->role_uses = use;
 }
+
+struct owner_use {
+    struct role_use use;
+    struct access_id object;
+    uint32_t owner;
+    int column_lists; /* -1: any number */
+};
 
 static bool count_list(void *count, const Sherd__V1__AccessDesc *list)
 {
@@ -67,31 +49,29 @@ static int column_lists(const struct catalog *c, uint32_t table)
     return count;
 }
 
+static bool confirm_owner(const struct role_use *use, const struct schema_txn *s,
+                          const struct catalog *now, struct change *c)
+{
+    (void)s;
+    (void)c;
+    const struct owner_use *u = (const struct owner_use *)use;
+    return acl_of(now, u->object.database, u->object.kind, u->object.object).owner == u->owner &&
+           (u->column_lists < 0 || column_lists(now, u->object.object) <= u->column_lists);
+}
+
 void role_uses_add_owner(struct schema_txn *s, struct slice key, struct access_id object,
                          bool passes_on)
 {
     struct acl_object seen = acl_of(s->base, object.database, object.kind, object.object);
     if (seen.id.kind != 0) {
-        struct role_use *u = ARENA_NEW(s->arena, struct role_use);
-        *u = (struct role_use){.older = s->role_uses,
-                               .key = arena_copy(s->arena, key),
-                               .oid = seen.owner,
-                               .mark = schema_mark(s),
-                               .owned = object,
-                               .column_lists =
-                                   passes_on ? column_lists(s->base, object.object) : -1};
-        s->role_uses = u;
+        struct owner_use *u = ARENA_NEW(s->arena, struct owner_use);
+        *u = (struct owner_use){.use = {.key = arena_copy(s->arena, key), .confirm = confirm_owner},
+                                .object = object,
+                                .owner = seen.owner,
+                                .column_lists =
+                                    passes_on ? column_lists(s->base, object.object) : -1};
+        role_uses_push(s, &u->use);
     }
-}
-
-static bool holds(const struct role_use *u, const struct catalog *now)
-{
-    if (u->owned.kind == 0) {
-        const Sherd__V1__RoleDesc *role = catalog_role(now, u->name);
-        return role != NULL && role->oid == u->oid;
-    }
-    return acl_of(now, u->owned.database, u->owned.kind, u->owned.object).owner == u->oid &&
-           (u->column_lists < 0 || column_lists(now, u->owned.object) <= u->column_lists);
 }
 
 void role_uses_rollback_to(struct schema_txn *s, int mark)
@@ -101,42 +81,17 @@ void role_uses_rollback_to(struct schema_txn *s, int mark)
     }
 }
 
-struct slice role_uses_key_of_names(struct arena *a)
-{
-    return use_key(a, ROLE_FIRST);
-}
-
-void role_uses_exclude_names(struct change *c, struct router *r, uint32_t oid)
-{
-    /* The nodes of the previous release put only the role's own key. */
-    bool has_old_nodes = !version_has(meta_version(r->meta), FEATURE_ROLE_IDS);
-    struct slice key = has_old_nodes ? use_key(c->a, oid) : role_uses_key_of_names(c->a);
-    uint64_t revision = 0;
-    (void)meta_get(r->meta, key, NULL, &revision);
-    change_compare(c, key, revision);
-}
-
 /* False if a role is gone, or an owner has changed. *io_newest rises to the latest revision of the keys. */
 static bool add_to_change(const struct schema_txn *s, struct change *c, uint64_t *io_newest)
 {
     SCOPED_CATALOG(now, s->router);
-    bool has_name = false;
     for (const struct role_use *u = s->role_uses; u != NULL; u = u->older) {
-        if (!holds(u, now)) {
+        if (!u->confirm(u, s, now, c)) {
             return false;
         }
         uint64_t revision = catalog_mod_revision(now, u->key);
         *io_newest = revision > *io_newest ? revision : *io_newest;
         change_compare(c, u->key, revision);
-        struct slice key = use_key(c->a, u->oid), own;
-        /* A transaction that has logged the key drops or renames the role. */
-        if (u->owned.kind == 0 && !schema_logged_value(s, key, &own)) {
-            change_put(c, key, slice_str(IN_USE));
-        }
-        has_name |= u->owned.kind == 0;
-    }
-    if (has_name) {
-        change_put(c, role_uses_key_of_names(c->a), slice_str(IN_USE));
     }
     return true;
 }
@@ -165,8 +120,8 @@ static bool is_in_use(struct router *r, uint32_t oid, uint64_t *out_revision)
     SCOPED_ARENA(a);
     struct slice value;
     *out_revision = 0;
-    return meta_get(r->meta, use_key(a, oid), &value, out_revision) &&
-           slice_eq(value, slice_str(IN_USE));
+    return meta_get(r->meta, role_use_key(a, oid), &value, out_revision) &&
+           slice_eq(value, slice_str(ROLE_IN_USE));
 }
 
 /* Puts the role's key if `compared` still has the revision. Either way the cache is up to date afterwards.
@@ -178,7 +133,7 @@ static struct status *try_put(struct fiber *f, struct router *r, uint32_t oid, c
     struct change c;
     change_init(&c, a);
     change_compare(&c, compared, revision);
-    change_put(&c, use_key(a, oid), slice_str(value));
+    change_put(&c, role_use_key(a, oid), slice_str(value));
     struct status *st = meta_commit(f, r->meta, &c.txn, out_revision);
     if (st != NULL && st->code != STATUS_CONFLICT) {
         return st;
@@ -197,7 +152,7 @@ static struct status *mark_in_use(struct fiber *f, struct router *r, uint32_t oi
             return status_sql(NOT_FOUND, "42704", "role %u was concurrently dropped", oid);
         }
         struct slice key = role_key(a, role->name);
-        TRY(try_put(f, r, oid, IN_USE, key, catalog_mod_revision(now, key), NULL));
+        TRY(try_put(f, r, oid, ROLE_IN_USE, key, catalog_mod_revision(now, key), NULL));
     }
     return NULL;
 }
@@ -241,7 +196,7 @@ struct status *role_uses_check_held(struct fiber *f, struct txn *t, void *unused
 
 struct status *role_uses_close(struct fiber *f, struct schema_txn *s, uint32_t oid)
 {
-    struct slice key = use_key(s->arena, oid);
+    struct slice key = role_use_key(s->arena, oid);
     uint64_t revision = 0;
     while (is_in_use(s->router, oid, &revision)) {
         uint64_t closed_at = revision;

@@ -1,10 +1,7 @@
 /*
  * What references.h cannot see of the uses of a role, because it follows only the ids in descriptors.
  *
- * Until cluster version 13, descriptors name their roles (catalog/role_refs.h). A transaction that writes a
- * name commits only if the name still has the same oid, and puts typeuse/<oid>, which DROP ROLE and RENAME
- * compare. So the later of the two fails. It also puts the key of the first role, which stands for all names:
- * after the upgrade, RENAME compares only that one.
+ * A transaction may rely on a fact that it does not change, such as the owner of an object. Its commit confirms that.
  *
  * The rows of large objects refer to roles by oid, and commit without a change of the metadata. Such a
  * transaction *holds* the role: it makes sure that the key says "u", and without parking notes the oid
@@ -20,12 +17,21 @@
 
 #define ROLE_USE_MODES 1U /* as table_use.modes; no table mode has this bit */
 
-/* Call it before the descriptor with the role's name is added to the transaction. */
-void role_uses_add(struct schema_txn *s, const Sherd__V1__RoleDesc *role);
-/* A change outside a schema transaction puts this key, with any value, if it may write names. */
-struct slice role_uses_key_of_names(struct arena *a);
-/* The change is refused if another one writes the role's name first. */
-void role_uses_exclude_names(struct change *c, struct router *r, uint32_t oid);
+#define ROLE_IN_USE "u"
+
+/* A fact that must hold at the commit. It is the first field of a struct in the transaction's arena. */
+struct role_use {
+    struct slice key; /* of the descriptor that decides it */
+    /* Whether it holds in the committed catalog. It may add keys to the commit's change. */
+    bool (*confirm)(const struct role_use *use, const struct schema_txn *s,
+                    const struct catalog *now, struct change *c);
+    struct role_use *older;
+    int mark;
+};
+
+/* typeuse/<oid> */
+struct slice role_use_key(struct arena *a, uint32_t oid);
+void role_uses_push(struct schema_txn *s, struct role_use *use);
 /* For a change of an object's privileges or owner, which do not lock each other. It commits only if the
  * committed descriptor with that key keeps its owner, and with `passes_on` a table gets no new column privileges. */
 void role_uses_add_owner(struct schema_txn *s, struct slice key, struct access_id object,

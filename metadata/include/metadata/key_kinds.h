@@ -67,6 +67,9 @@
     X(ROUTINE_NAME, "name/routine/", "<u32 database><u32 schema><signature>", BYTES("f | u64 id"), \
       OBJECT(VALUE_END, NONE, KEY(0)), \
       WATCHED, STANDBY, REBUILT, REBUILT, COPIED, ALLOWS, DELETED, KEPT) \
+    /* The roles that backups mean: router/ddl/access/former_roles.h */ \
+    X(FORMER_ROLE, "formerrole/", "<u64 origin><u32 id><name>", BYTES("u32 id | u64 moment"), CLUSTER, \
+      WATCHED, STANDBY, OMITTED, OMITTED, COPIED, ALLOWS, STAYS, KEPT) \
     /* Keys that make concurrent schema changes conflict */ \
     X(TYPE_USE, "typeuse/", "<u32 type>", BYTES("router/ddl/type/type_users.c"), OBJECT(KEY(0), NONE, NONE), \
       WATCHED, STANDBY, OMITTED, OMITTED, COPIED, ALLOWS, DELETED, KEPT) \

@@ -3,6 +3,7 @@
 #define ROUTER_DDL_ACCESS_H
 
 #include "ddl/ddl.h"
+#include "role_names.h"
 
 #include "catalog/acl.h"
 #include "catalog/names.h"
@@ -97,6 +98,8 @@ struct status *ddl_alter_database_set(struct ddl *d,
 /* ---- owned.c ---- */
 /* 2BP01 while it owns something, or privileges or policies name it. */
 struct status *owned_refuse_drop(struct ddl *d, const Sherd__V1__RoleDesc *r) STATUS_MUST_CHECK;
+/* Gives the role's temporary schemas to the first role, which owns them all in PostgreSQL. */
+struct status *owned_leave_temporary_schemas(struct ddl *d, uint32_t role) STATUS_MUST_CHECK;
 /* Adds to the change: a copy of a descriptor of any kind that differs only in its roles. */
 void owned_put(struct ddl *d, struct slice key, const void *old, void *copy);
 struct status *ddl_reassign_owned(struct ddl *d,

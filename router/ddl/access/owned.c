@@ -1,5 +1,6 @@
 /* All that hangs on a role: REASSIGN OWNED, DROP OWNED, and why DROP ROLE refuses. */
 #include "access.h"
+#include "handles.h"
 
 #include "base/check.h"
 #include "base/scoped.h"
@@ -294,6 +295,22 @@ static bool is_orphan(const struct catalog *c, const Sherd__V1__AccessDesc *x)
         }
     }
     return t != NULL;
+}
+
+struct status *owned_leave_temporary_schemas(struct ddl *d, uint32_t role)
+{
+    bool has_any = false;
+    for (const struct owned *x = owned_by(d, 0, role); x != NULL; x = x->next) {
+        if (x->kind == ACL_SCHEMA && catalog_schema_by_id(d->catalog, x->id)->temp_node != 0) {
+            Sherd__V1__SchemaDesc *copy = NULL;
+            TRY(pb_copy(x->descriptor, d->a, (void **)&copy));
+            OWNER_SET(copy, ROLE_FIRST);
+            open_dependent(d, x->id);
+            owned_put(d, x->key, x->descriptor, copy);
+            has_any = true;
+        }
+    }
+    return has_any ? ddl_apply(d) : NULL;
 }
 
 struct status *owned_refuse_drop(struct ddl *d, const Sherd__V1__RoleDesc *r)

@@ -1,6 +1,6 @@
 /* CREATE, ALTER and DROP ROLE. A password is kept as its SCRAM verifier only. */
 #include "access.h"
-#include "handles.h"
+#include "former_roles.h"
 #include "login_source.h"
 
 #include "base/tls.h"
@@ -346,50 +346,14 @@ struct status *ddl_alter_role(struct ddl *d, const PgQuery__AlterRoleStmt *s)
     return role_finish(d, r, o, n, s->action > 0);
 }
 
-struct renaming {
-    struct ddl *d;
-    const Sherd__V1__RoleDesc *role;
-    const char *new_name;
-    struct status *error;
-};
-
-static struct role_ref renamed(const void *ctx, struct role_ref ref)
-{
-    const struct renaming *x = ctx;
-    if (ref.id != 0 || strcmp(ref.name, x->role->name) != 0) {
-        return ref;
-    }
-    return version_has(meta_version(x->d->router->meta), FEATURE_ROLE_IDS)
-               ? (struct role_ref){x->role->oid, ""}
-               : (struct role_ref){0, x->new_name};
-}
-
-static void follow_rename(void *ctx, struct slice key, const ProtobufCMessage *m)
-{
-    struct renaming *x = ctx;
-    ProtobufCMessage *copy = NULL;
-    if (x->error == NULL && m->descriptor != &sherd__v1__role_desc__descriptor) {
-        x->error = pb_copy(m, x->d->a, (void **)&copy);
-    }
-    if (x->error == NULL && copy != NULL) {
-        if (m->descriptor == &sherd__v1__database_desc__descriptor) { /* It has the publications. */
-            open_dependent(x->d, ((const Sherd__V1__DatabaseDesc *)m)->id);
-        }
-        role_refs_map(x->d->a, copy, renamed, x);
-        owned_put(x->d, key, m, copy);
-    }
-}
-
 /* Besides the role, this changes only the descriptors that still have its name (catalog/role_refs.h). */
 static struct status *rename_to(struct ddl *d, const Sherd__V1__RoleDesc *old, char *name)
 {
-    struct renaming x = {.d = d, .role = old, .new_name = name};
     ddl_compare(d, role_key(d, old->name));
     ddl_delete(d, role_key(d, old->name));
-    role_uses_exclude_names(&d->change, d->router, old->oid);
-    ddl_refresh_catalog(d);
-    role_names_search(d->catalog, d->a, old->name, follow_rename, &x);
-    TRY(x.error);
+    former_role_put(d,
+                    (struct former_role){0, old->oid, arena_strdup(d->a, old->name), old->oid, 0});
+    TRY(role_names_follow_rename(d, old, name));
     struct role_list all = roles_of(d->catalog, d->a);
     for (int i = 0; i < all.n; i++) {
         bool is_itself = all.v[i]->oid == old->oid;
@@ -399,7 +363,7 @@ static struct status *rename_to(struct ddl *d, const Sherd__V1__RoleDesc *old, c
         }
         Sherd__V1__RoleDesc *r = NULL;
         TRY(pb_copy(all.v[i], d->a, (void **)&r));
-        role_refs_map(d->a, &r->base, renamed, &x);
+        role_names_rename_in(d, r, old, name);
         r->name = is_itself ? name : r->name;
         if (members_rename_revoked(d, r, old->name, name) || is_itself || has_name) {
             role_put(d, r);
@@ -445,6 +409,7 @@ static struct status *drop_role(struct ddl *d, const Sherd__V1__RoleDesc *r)
     type_forget_uses(d, r->oid);
     TRY(role_uses_await(d->f, d->schema, r->oid));
     ddl_refresh_catalog(d);
+    TRY(owned_leave_temporary_schemas(d, r->oid));
     TRY(owned_refuse_drop(d, r));
     TRY(members_forget(d, r));
     struct access_list settings = access_entries(d->catalog, d->a, ACL_SETTINGS, r->oid);

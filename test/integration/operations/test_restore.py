@@ -358,6 +358,64 @@ def roles(a, b):
         same([(False,)], query(conn, "SELECT pg_has_role('deputy', 'sherd', 'MEMBER')"))
 
 
+def rights(conn, table):
+    """The owner, the other grantees, and the roles of the policies."""
+    return query(conn, """
+        SELECT relowner::regrole::text, ARRAY(SELECT grantee::regrole::text FROM aclexplode(relacl) WHERE grantee <> relowner),
+               ARRAY(SELECT unnest(polroles)::regrole::text FROM pg_policy WHERE polrelid = c.oid)
+        FROM pg_class c WHERE oid = %s::regclass""", (table,))[0]
+
+
+def renamed_roles(a, _):
+    """The rights in a backup never pass to a role that has taken a name, in the same cluster or in one that was restored."""
+    db = database(a, "rotated", """
+        CREATE ROLE own; CREATE ROLE bo; CREATE ROLE temp; CREATE ROLE club ROLE bo; CREATE TABLE t (); ALTER TABLE t OWNER TO own;
+        GRANT SELECT ON t TO temp; CREATE POLICY p ON t AS RESTRICTIVE TO bo USING (false)""")
+    early, gone = backup(db, "CLUSTER"), one(db, "SELECT 'dropped_role_' || 'temp'::regrole::oid")
+    query(db, f"""ALTER ROLE own RENAME TO boss; ALTER ROLE bo RENAME TO bo_old; CREATE ROLE bo; DROP OWNED BY temp; DROP ROLE temp;
+                  CREATE ROLE temp; CREATE ROLE {gone}; ALTER ROLE club RENAME TO old_club; CREATE ROLE club SUPERUSER""")
+    late, followed = backup(db, "CLUSTER"), ("boss", [f"{gone}_2"], ["bo_old"])
+    expect_text(said(db, f"RESTORE TABLE t AS t1 FROM {early}"), '"bo" is now named "bo_old"', f'"temp" comes back as "{gone}_2"')
+    same(followed, rights(db, "t1"))
+    query(db, f"RESTORE DATABASE rotated AS rotated_too FROM {early}")
+    same(followed, rights(a.connect("rotated_too"), "t"))
+    query(db, f"RESTORE TABLE t AS t2 FROM {early} WITH (roles = 'by_name')")
+    same(("own", ["temp"], ["bo"]), rights(db, "t2"))
+    refused(db, f"RESTORE ROLES FROM {early} WITH (roles = 'any')", "22023", "by_name")
+
+    with Server(values=VALUES) as fresh:
+        conn = fresh.start().connect()
+        query(conn, f"RESTORE ROLES FROM {late}")
+        refused(conn, f"RESTORE TABLE rotated.public.t FROM {early}", "55000", 'means by "temp"', "by_name")
+        query(conn, "ALTER ROLE temp RENAME TO later_temp; ALTER ROLE boss RENAME TO head; CREATE ROLE own")
+        query(conn, f"RESTORE TABLE rotated.public.t FROM {early}")
+        same(("head", ["temp"], ["bo_old"]), rights(conn, "t"))
+
+    pathlib.Path(early.strip("'").removeprefix("file://"), "sherd-archive").unlink()  # It may now be of any cluster.
+    query(db, "REVOKE old_club FROM bo_old")
+    query(db, f"RESTORE ROLE bo FROM {early}")
+    same([("old_club", "bo_old")], query(db, """SELECT roleid::regrole::text, member::regrole::text FROM pg_auth_members
+                                                WHERE member::regrole::text ~ '^bo'"""))
+
+
+def jobs_of_renamed_roles(a, _):
+    """No copy of cron.job keeps a job active for a later role of its name."""
+    db = database(a, "timed", """
+        CREATE EXTENSION pg_cron; CREATE USER early; CREATE USER stays; CREATE USER leaves;
+        SELECT cron.schedule_in_database(u, '0 0 30 2 *', 'SELECT', 'timed', u) FROM unnest('{early,stays,leaves}'::text[]) u""")
+    url = backup(db, "DATABASE timed")
+    query(db, "CREATE DATABASE timed_before TEMPLATE timed")
+    moment = one(db, "SELECT sherd_snapshot()")
+    query(db, "ALTER ROLE early RENAME TO earlier; CREATE USER early SUPERUSER; DROP ROLE leaves")
+    query(db, "CREATE USER leaves")
+    expect_text(said(db, f"CREATE DATABASE timed_past TEMPLATE timed AS_OF {moment}"), "jobs that were deactivated")
+    expect_text(said(db, f"RESTORE DATABASE timed AS timed_back FROM {url}"), "jobs that were deactivated")
+    for name in "timed_before", "timed_past", "timed_back":
+        same([("stays",)], query(a.connect(name), "SELECT username FROM cron.job WHERE active"))
+        query(db, f"DROP DATABASE {name} WITH (FORCE)")
+    query(db, "DROP EXTENSION pg_cron")
+
+
 def incomplete_roles(a, _):
     db = a.connect()
     query(db, "CREATE DATABASE former")
@@ -413,7 +471,7 @@ def roles_in_rows(a, b):
 if __name__ == "__main__":
     CASES = (roles, stored_ids, names_like_ids, replaced_database, extensions, statistics, children, past, partitions_by_ids, bad_indexes,
              incomplete_roles, newest_backup_is_lost, trial_of_incomplete_backup, derived_from_ids, temporary_objects, takeover,
-             resumed_columns, roles_in_rows)
+             resumed_columns, roles_in_rows, renamed_roles, jobs_of_renamed_roles)
     with tempfile.TemporaryDirectory(prefix="sherd-test-") as ROOT:
         VALUES = {"backup.directories": f"[{ROOT}]"}
         with Server(values=VALUES) as source, Server(values=VALUES) as elsewhere:

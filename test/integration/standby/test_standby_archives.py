@@ -8,6 +8,8 @@ import json
 import pathlib
 import sys
 
+import psycopg2.errors
+
 import s3_store
 from server import await_that, expect, expect_text
 from site_commands import PATIENCE_S, failure, nowhere, run_chosen, same
@@ -36,6 +38,19 @@ def restored(s, at=""):
     return rows
 
 
+def follows_roles(s, archive, single):
+    """The other site has taken both backups. Only the archive shows that, and so tells that the role `reader` was dropped."""
+    try:
+        s.sql(f"RESTORE TABLE owned FROM {single}")
+        expect(False, "the restore has guessed")
+    except psycopg2.errors.ObjectNotInPrerequisiteState as error:
+        expect_text(str(error), 'means by "reader"')
+    s.sql(f"RESTORE TABLE owned FROM {archive}")
+    s.sql(f"RESTORE TABLE owned AS twin FROM {single}")
+    same(s.sql("""SELECT tableowner, has_table_privilege('reader', tablename, 'SELECT') FROM pg_tables
+                  WHERE tablename IN ('owned', 'twin')"""), [("boss", False)] * 2)
+
+
 def drill(stack):
     a, b, store = archived_pair(stack)
     moment = a.sql("SELECT to_ts FROM sherd_backups")[0][0]
@@ -43,11 +58,17 @@ def drill(stack):
     a.sql("SELECT pg_create_logical_replication_slot('first', 'test_decoding')")
     b.becomes(slots="first")
     a.sql("SELECT pg_create_logical_replication_slot('second', 'test_decoding')")
+    a.sql("CREATE ROLE own; CREATE ROLE reader; CREATE TABLE owned (); ALTER TABLE owned OWNER TO own; GRANT SELECT ON owned TO reader")
+    a.sql(f"BACKUP TABLE owned TO 'file://{store}/single'")
+    a.sql("BACKUP a")
+    a.sql("DROP TABLE owned; ALTER ROLE own RENAME TO boss; CREATE ROLE own; DROP ROLE reader; CREATE ROLE reader")
+    with_owned = a.sql("SELECT max(to_ts) FROM sherd_backups WHERE archive = 'a'")[0][0]
     settings = a.sql(SETTINGS)
     said = b.standby("switchover")
     expect(said.index("will end these replication slots: first, second") < said.index("this site is the primary"), said)
     same(b.sql(SETTINGS), settings)
     backs_up(b)
+    follows_roles(b, f"a AT {with_owned}", f"'file://{store}/single'")
     b.sql("INSERT INTO t VALUES (1)")
     b.sql("DROP ARCHIVE late")
     expect("slots" not in a.standby("switchover"), "a slot is named that has ended")

@@ -1,4 +1,6 @@
 """Owners and memberships across the upgrade to cluster version 13, which replaces the names in descriptors by ids."""
+import concurrent.futures
+
 import psycopg2.errors
 
 from cluster import query
@@ -50,3 +52,40 @@ def expect_ids(conn, other):
     query(conn, "".join(f"CREATE ROLE {r}; " for r in roles) + "SELECT")
     expect(references(conn) == before, f"the rename has changed {references(conn) ^ before}")
     query(conn, "".join(f"DROP ROLE {r}; ALTER ROLE was_{i} RENAME TO {r}; " for i, r in enumerate(roles)) + "SELECT")
+
+
+def has_id(conn, other, role, table):
+    """Whether the role can be renamed without a lock on its table."""
+    query(other, f"BEGIN; LOCK {table}")
+    try:
+        return not query(conn, f"BEGIN; SET LOCAL lock_timeout = 200; ALTER ROLE {role} RENAME TO probed")
+    except (psycopg2.errors.LockNotAvailable, psycopg2.errors.SerializationFailure):
+        return False
+    finally:
+        query(conn, "ROLLBACK")
+        query(other, "ROLLBACK")
+
+
+def begin_move(c, table):
+    """Holds a resharding up before its switch. The function that it returns lets it end, which it must without a new start."""
+    reader, mover, watcher = c.connect(1), c.connect(1), c.connect(2)
+    query(reader, f"BEGIN; TABLE {table}")
+    done = concurrent.futures.ThreadPoolExecutor(1).submit(query, mover, f"ALTER TABLE {table} SET (sharding = 'hash', shards = 2)")
+    await_that(lambda: query(watcher, "SELECT 1 FROM sherd_jobs j WHERE j::text ~ 'open transactions'"), "the move waits")
+
+    def end():
+        query(reader, "COMMIT")
+        done.result()
+        expect("beginning anew" not in "".join(mover.notices), mover.notices)
+    return end
+
+
+def expect_doubt(conn, restore):
+    """No rename before the finish is recorded, so only the operator can say that the backup's id means the renamed role."""
+    try:
+        query(conn, restore)
+        expect(False, "the restore has guessed")
+    except psycopg2.errors.ObjectNotInPrerequisiteState as error:
+        expect("by_id" in str(error), error)
+    query(conn, f"{restore} WITH (roles = 'by_id')")
+    expect(query(conn, "SELECT tableowner FROM pg_tables WHERE tablename = 'back'") == [("sheet",)], "the owner has changed")

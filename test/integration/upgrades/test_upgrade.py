@@ -172,12 +172,18 @@ def roles_between_releases(old):
         query(conns[0], "CREATE ROLE clerk CREATEROLE; CREATE ROLE press; CREATE PUBLICATION news; ALTER PUBLICATION news OWNER TO press")
         query(conns[0], "SET ROLE clerk; ALTER ROLE press RENAME TO paper; RESET ROLE")
         expect_key_change_refused(conns[0])
+        query(conns[0], "CREATE TABLE moved (id int PRIMARY KEY); ALTER TABLE moved OWNER TO paper")
+        query(conns[0], f"BACKUP TABLE moved TO 'file://{c.dir}/moved'")
+        query(conns[0], "ALTER ROLE paper RENAME TO sheet; CREATE ROLE paper")
         before = stored_roles.references(conns[0])
+        end_move = stored_roles.begin_move(c, "moved")
         early, late = c.connect(2), c.connect(3)
         for conn, name in (early, "early"), (late, "late"):  # An object in a schema would conflict with the schema's conversion.
             query(conn, f"BEGIN; SET LOCAL ROLE boss; CREATE SCHEMA {name}")
         expect(upgrade(c, 1, "finish")[0] == 0, "the upgrade is not finished")
         await_that(lambda: f"is at version {NEWEST}" in upgrade(c, 1, "status")[1], "node 1 knows")
+        await_that(lambda: stored_roles.has_id(conns[0], conns[1], "boss", "made00.made00"), "the conversion has run")
+        end_move()
         stored_roles.expect_ids(conns[0], conns[1])
         expect(stored_roles.references(conns[2]) == before, "the conversion has changed an owner or a membership")
 
@@ -188,6 +194,7 @@ def roles_between_releases(old):
         query(conns[0], rename)
         expect_conflict(late)
         stored_roles.expect_all_have(conns, "early", boss)
+        stored_roles.expect_doubt(conns[0], f"RESTORE TABLE moved AS back FROM 'file://{c.dir}/moved'")
 
 
 def expect_key_change_refused(conn):

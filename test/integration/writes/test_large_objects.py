@@ -278,12 +278,12 @@ def with_their_database(_):
         query(admin, "DROP DATABASE shop")
         query(admin, "DROP ROLE clerk")
         query(admin, "CREATE ROLE clerk")  # under another oid
-        query(admin, f"RESTORE DATABASE shop FROM 'file://{folder}/b'")
+        query(admin, f"RESTORE DATABASE shop FROM 'file://{folder}/b' WITH (roles = 'by_name')")
         conn = s.connect("shop")
         same(query(conn, CONTENTS), want)
         same(one(conn, "SELECT lo_put(7, 0, 'S')"), "")
         query(admin, "ALTER ROLE clerk RENAME TO former")
-        query(admin, f"RESTORE DATABASE shop AS other FROM 'file://{folder}/b'")  # makes the role that is missing
+        query(admin, f"RESTORE DATABASE shop AS other FROM 'file://{folder}/b' WITH (roles = 'by_name')")  # makes the missing role
         same(query(s.connect("other"), CONTENTS), want)
         s.stop()
         same(one(s.start().connect("shop"), "SELECT lo_get(7)"), b"Seven")

@@ -45,3 +45,20 @@ SELECT staged(), to_regclass(name) IS NOT NULL FROM (VALUES ('seen')) v (name)
 CREATE FUNCTION away() RETURNS text LANGUAGE plpgsql SET search_path = elsewhere AS $$ BEGIN RETURN (SELECT current_schema() FROM pg_class LIMIT 1); END $$
 SELECT away(), to_regclass(name) IS NOT NULL FROM (VALUES ('seen'), ('seen')) v (name)
 DROP SCHEMA elsewhere
+-- What DISCARD TEMP has dropped depends on nothing, and an empty temporary schema does not keep its role.
+CREATE TYPE gone AS ENUM ('a'); CREATE TEMP TABLE needs (g gone)
+DISCARD TEMP
+DROP TYPE gone
+BEGIN; CREATE TYPE gone AS ENUM ('a'); CREATE TEMP TABLE needs (g gone); DISCARD TEMP; DROP TYPE gone; COMMIT
+CREATE TEMP TABLE needs (a int)
+BEGIN READ ONLY; DISCARD TEMP; COMMIT
+TABLE needs
+CREATE ROLE passing; CREATE ROLE warden CREATEROLE
+SET ROLE passing; CREATE TEMP TABLE needs (a int); SET ROLE warden
+DROP ROLE passing
+RESET ROLE; DROP TABLE needs; SET ROLE warden
+DROP ROLE passing
+CREATE TEMP TABLE needs AS SELECT 1 AS a
+TABLE needs
+DISCARD TEMP
+RESET ROLE; DROP ROLE warden
