@@ -24,6 +24,10 @@ UNCOVERED = {
     "Only a running schema change has them.":
         "BUCKET_REQUEST IndexDesc.replaces_oid IndexDesc.state SchemaDesc.changing_job TableDesc.changing_job TableDesc.moving_to "
         "TableDesc.moving_job TableDesc.moving_near TableDesc.readable_job",
+    "Only a cluster before version 13 stores them; see test_upgrade.":
+        "DatabaseDesc.owner_name EventTriggerDesc.owner_name ExtensionDesc.owner_name MembershipOptions.grantor_name "
+        "MembershipOptions.role_name PublicationDesc.owner_name RoleDesc.admin_names RoleDesc.group_names RoutineDesc.owner_name "
+        "SchemaDesc.owner_name SequenceDesc.owner_name TableDesc.owner_name TypeDesc.owner_name",
     "It needs a replication slot, which no carrier copies.": "TableDesc.rekeyed_at",
     "It takes many conflicts between transactions, and no carrier copies it.": "LESSON",
     "They need a directory or an issuer; see test_login_identity.":
