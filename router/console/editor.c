@@ -146,7 +146,7 @@ static struct status *run_single(struct fiber *f, void *arg)
 {
     const struct script *x = arg;
     struct session *s = x->sink->session;
-    struct status *st = session_prepare(f, s, slice_str(""), slice_str(x->sql), NULL, 0);
+    struct status *st = session_prepare(f, s, slice_str(""), slice_str(x->sql), NULL, 0, true);
     if (st != NULL) {
         session_failed(f, s);
         return st;
@@ -161,7 +161,7 @@ static struct status *run_explain(struct fiber *f, void *arg)
     const struct script *x = arg;
     struct session *s = x->sink->session;
     TRY(session_set(s, slice_str("plan_cache_mode"), slice_str("force_generic_plan")));
-    TRY(session_prepare(f, s, slice_str("shown"), slice_str(x->sql), NULL, 0));
+    TRY(session_prepare(f, s, slice_str("shown"), slice_str(x->sql), NULL, 0, true));
     TRY(session_sync(f, s));
     const type_oid *types;
     int count = prepared_params(session_prepared(s, slice_str("shown")), &types);

@@ -101,11 +101,10 @@ struct status *batch_forward(struct fiber *f, struct conn *c, struct slice first
     (void)session_bind_arena(c->session); /* It fixes the time that 'now' in a value means. */
     for (int i = 0; i < l.count; i++) {
         struct bound *b = &l.items[i].bound;
-        if (status_consume(bind_read(c, l.items[i].bind, a, b))) {
-            return NULL; /* That is reported when the message has its turn. */
-        }
-        if (prepared_takes_rows(b->prepared)) {
-            return NULL; /* Its values are read again, under its locks. */
+        /* An error is reported when its message has its turn. Rows are read under the statement's locks. */
+        if (status_consume(bind_find(c, l.items[i].bind, b)) || prepared_takes_rows(b->prepared) ||
+            status_consume(bind_read(c, l.items[i].bind, a, b))) {
+            return NULL;
         }
         batch[i] = (struct batch_statement){b->prepared, b->params};
     }

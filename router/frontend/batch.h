@@ -17,9 +17,10 @@ struct bound {
     int nformats;
 };
 
-/* query.c */
+/* query.c. The first finds the statement of a Bind message, and the second then reads the rest. */
+struct status *bind_find(struct conn *c, struct slice body, struct bound *out) STATUS_MUST_CHECK;
 struct status *bind_read(struct conn *c, struct slice body, struct arena *a,
-                         struct bound *out) STATUS_MUST_CHECK;
+                         struct bound *io) STATUS_MUST_CHECK;
 
 /* `first` is a Bind that has just been taken from the input. If *out_done is true, that message and all
  * further ones before Sync have been answered and taken, apart from the error that is returned. */

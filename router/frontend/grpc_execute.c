@@ -32,8 +32,7 @@ static struct status *find_prepared(struct fiber *f, struct execution *x,
     struct slice name = slice_str(b->prepared);
     TRY(grpc_check_texts(b->sql, b->prepared));
     if (name.len == 0 && (!text_is_same(x->unnamed, b->sql) || session_prepared(s, name) == NULL)) {
-        TRY(x->count == 1 ? session_prepare(f, s, name, slice_str(b->sql), NULL, 0)
-                          : session_prepare_piped(f, s, name, slice_str(b->sql), NULL, 0));
+        TRY(session_prepare(f, s, name, slice_str(b->sql), NULL, 0, x->count == 1));
         x->unnamed = b->sql;
     }
     *out = session_prepared(s, name);

@@ -459,9 +459,8 @@ static struct status *parse_message(struct fiber *f, struct conn *c, struct slic
     }
     struct status *st = read_text(c, slice_str(sql), &own, &text);
     if (st == NULL) {
-        st = input_has_lone_statement(&c->in)
-                 ? session_prepare(f, c->session, slice_str(name), text, types, (int)n)
-                 : session_prepare_piped(f, c->session, slice_str(name), text, types, (int)n);
+        st = session_prepare(f, c->session, slice_str(name), text, types, (int)n,
+                             input_has_lone_statement(&c->in));
     }
     buf_deinit(&own);
     if (types != few) {
@@ -542,20 +541,27 @@ static struct status *read_parameters(struct reader *r, struct arena *a, struct 
     return NULL;
 }
 
-struct status *bind_read(struct conn *c, struct slice body, struct arena *a, struct bound *out)
+struct status *bind_find(struct conn *c, struct slice body, struct bound *out)
+{
+    struct reader r;
+    reader_init(&r, body);
+    const char *portal = read_cstr(&r), *name = read_cstr(&r);
+    if (!reader_ok(&r)) {
+        return damaged("Bind");
+    }
+    *out =
+        (struct bound){.portal = portal, .prepared = session_prepared(c->session, slice_str(name))};
+    return out->prepared == NULL ? no_statement(name) : NULL;
+}
+
+struct status *bind_read(struct conn *c, struct slice body, struct arena *a, struct bound *io)
 {
     struct reader r;
     int16_t *formats, *result_formats;
     size_t nformats, nresults;
     reader_init(&r, body);
     const char *portal = read_cstr(&r), *name = read_cstr(&r);
-    if (!reader_ok(&r)) {
-        return damaged("Bind");
-    }
-    struct prepared *p = session_prepared(c->session, slice_str(name));
-    if (p == NULL) {
-        return no_statement(name);
-    }
+    struct prepared *p = io->prepared;
     TRY(session_enter_prepared(c->session, p));
     TRY(type_check_text(slice_str(portal)));
     size_t most = body.len / 4 < PARAMETERS_MAX ? body.len / 4 : PARAMETERS_MAX;
@@ -590,19 +596,15 @@ struct status *bind_read(struct conn *c, struct slice body, struct arena *a, str
                           "bind message has %zu result formats but query has %d columns", nresults,
                           ncols);
     }
-    *out = (struct bound){portal, p, params, (int)n, result_formats, (int)nresults};
+    *io = (struct bound){portal, p, params, (int)n, result_formats, (int)nresults};
     return NULL;
 }
 
 static struct status *bind(struct fiber *f, struct conn *c, struct slice body, struct arena *a)
 {
     struct bound b;
-    struct reader names;
-    reader_init(&names, body);
-    (void)read_cstr(&names);
-    const char *name = read_cstr(&names);
-    struct prepared *p = reader_ok(&names) ? session_prepared(c->session, slice_str(name)) : NULL;
-    TRY(p != NULL ? session_lock_for_rows(c->session, p) : NULL);
+    TRY(bind_find(c, body, &b));
+    TRY(session_lock_for_rows(c->session, b.prepared));
     TRY(bind_read(c, body, a, &b));
     TRY(session_bind(f, c->session, slice_str(b.portal), b.prepared, b.params, b.nparams, b.formats,
                      b.nformats));

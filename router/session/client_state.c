@@ -441,7 +441,7 @@ struct status *client_prepare(struct fiber *f, struct session *s,
     }
     TRY(use_formats(s, q, a));
     struct status *st = session_prepare(f, s, slice_str(q->name), slice_str(q->sql), q->param_types,
-                                        (int)q->n_param_types);
+                                        (int)q->n_param_types, true);
     const struct status *unread = q->n_formats > 0 ? settings_read_all(s) : NULL;
     ASSERT(unread == NULL); /* They were checked when they were set. */
     TRY(st);

@@ -215,7 +215,7 @@ static struct status *bind_and_execute(struct fiber *f, struct internal *in)
         types[i] = params[i].type;
     }
     TRY(fiber_check(f));
-    TRY(session_prepare(f, s, unnamed, slice_str(in->statement.sql), types, count));
+    TRY(session_prepare(f, s, unnamed, slice_str(in->statement.sql), types, count, true));
     for (int i = 0; i < count; i++) {
         values[i] = datum_copy(session_bind_arena(s), types[i], &params[i].datum);
     }

@@ -371,19 +371,12 @@ out:
 }
 
 struct status *session_prepare(struct fiber *f, struct session *s, struct slice name,
-                               struct slice sql, const type_oid *param_types, int nparams)
+                               struct slice sql, const type_oid *param_types, int nparams,
+                               bool is_lone)
 {
     meta_catch_up(s->router->meta);
     execute_enter(f, s, s->sink);
-    return execute_leave(f, s, prepare(f, s, name, sql, param_types, nparams, true));
-}
-
-struct status *session_prepare_piped(struct fiber *f, struct session *s, struct slice name,
-                                     struct slice sql, const type_oid *param_types, int nparams)
-{
-    meta_catch_up(s->router->meta);
-    execute_enter(f, s, s->sink);
-    return execute_leave(f, s, prepare(f, s, name, sql, param_types, nparams, false));
+    return execute_leave(f, s, prepare(f, s, name, sql, param_types, nparams, is_lone));
 }
 
 static struct status *describe(struct fiber *f, struct session *s, struct prepared *p, bool is_lone)

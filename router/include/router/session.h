@@ -177,16 +177,13 @@ struct status *session_simple(struct fiber *f, struct session *s, struct slice s
  * replaced). */
 struct prepared;
 struct portal;
+/* is_lone is false if its transaction may get further statements before the Sync. It then waits for a
+ * table rewrite, which a lone query passes. */
 struct status *session_prepare(struct fiber *f, struct session *s, struct slice name,
-                               struct slice sql, const type_oid *param_types,
-                               int nparams) STATUS_MUST_CHECK;
-/* The same if its transaction may get further statements before the Sync. It then waits for a table
- * rewrite, which a lone query passes. */
-struct status *session_prepare_piped(struct fiber *f, struct session *s, struct slice name,
-                                     struct slice sql, const type_oid *param_types,
-                                     int nparams) STATUS_MUST_CHECK;
+                               struct slice sql, const type_oid *param_types, int nparams,
+                               bool is_lone) STATUS_MUST_CHECK;
 /* For Describe. It locks the tables of a statement that gives rows, and fails if its columns have changed.
- * is_lone is false where Parse would call session_prepare_piped(). */
+ * is_lone is as for session_prepare(). */
 struct status *session_describe(struct fiber *f, struct session *s, struct prepared *p,
                                 bool is_lone) STATUS_MUST_CHECK;
 struct prepared *session_prepared(struct session *s,

@@ -204,8 +204,8 @@ static struct status *bind_statement(struct fiber *f, struct session *s,
 {
     struct slice unnamed = slice_str("");
     if (!is_same_statement(x, previous)) {
-        TRY(session_prepare(f, s, unnamed, pb_slice(x->sql), x->param_types,
-                            (int)x->n_param_types));
+        TRY(session_prepare(f, s, unnamed, pb_slice(x->sql), x->param_types, (int)x->n_param_types,
+                            true));
     }
     struct prepared *p = session_prepared(s, unnamed);
     for (int i = 0; i < p->ndeclared; i++) {

@@ -26,7 +26,8 @@ static struct status *extended(struct fiber *f, struct client *c, int id)
     struct session *s = c->session;
     type_oid type = TYPE_INT4;
     struct slice unnamed = slice_str("");
-    TRY(session_prepare(f, s, unnamed, slice_str("INSERT INTO entry VALUES ($1, 'x')"), &type, 1));
+    TRY(session_prepare(f, s, unnamed, slice_str("INSERT INTO entry VALUES ($1, 'x')"), &type, 1,
+                        true));
     struct datum d = datum_int(id);
     TRY(session_bind(f, s, unnamed, session_prepared(s, unnamed), &d, 1, NULL, 0));
     session_expect_sync(s);

@@ -546,9 +546,11 @@ struct prepared *session_prepared(struct session *s, struct slice name)
 }
 
 struct status *session_prepare(struct fiber *f, struct session *s, struct slice name,
-                               struct slice sql, const type_oid *param_types, int nparams)
+                               struct slice sql, const type_oid *param_types, int nparams,
+                               bool is_lone)
 {
     (void)f;
+    (void)is_lone;
     (void)param_types;
     (void)nparams;
     if (slice_eq(sql, slice_str("fail"))) {
@@ -570,12 +572,6 @@ struct status *session_prepare(struct fiber *f, struct session *s, struct slice 
     }
     list_push_back(&s->prepared, &p->link);
     return NULL;
-}
-
-struct status *session_prepare_piped(struct fiber *f, struct session *s, struct slice name,
-                                     struct slice sql, const type_oid *param_types, int nparams)
-{
-    return session_prepare(f, s, name, sql, param_types, nparams);
 }
 
 bool prepared_takes_rows(const struct prepared *p)

@@ -631,7 +631,7 @@ static struct status *bind_run(struct fiber *f, struct session *s, const char *p
                                int64_t rows)
 {
     char *rest = text, *sql = strsep(&rest, "|"), *value;
-    TRY(session_prepare(f, s, slice_str(""), slice_str(sql), NULL, 0));
+    TRY(session_prepare(f, s, slice_str(""), slice_str(sql), NULL, 0, true));
     struct prepared *p = session_prepared(s, slice_str(""));
     const type_oid *types;
     int wanted = prepared_params(p, &types), n = 0;
