@@ -7,6 +7,7 @@
 #include "base/scoped.h"
 #include "base/turn.h"
 #include "keys.h"
+#include "metadata/cleared_field.h"
 #include "metadata/key_kinds.h"
 #include "purge.h"
 
@@ -225,6 +226,10 @@ static Sherd__V1__TypeDesc *row_type_create(const Sherd__V1__TableDesc *t)
             c->dropped ||
             ((t->hidden_primary_key || is_partitioned) && strcmp(c->name, "sherd_rowid") == 0) ||
             (is_partitioned && strcmp(c->name, "tableoid") == 0);
+        /* Only a column that a user has dropped has ever been a field of a value. */
+        if (f->dropped && (!c->dropped || c->is_virtual || c->attnum == 0)) {
+            f->typmod = TYPMOD_CLEARED;
+        }
     }
     return type;
 }

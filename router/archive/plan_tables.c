@@ -19,6 +19,7 @@
 #include "ddl/definition_text.h"
 #include "ddl/type/type.h"
 #include "ddl/type/type_ids.h"
+#include "metadata/cleared_field.h"
 #include "metadata/extensions.h"
 #include "metadata/large_catalog.h"
 
@@ -251,7 +252,7 @@ static bool is_same_type(const Sherd__V1__TypeDesc *old, const Sherd__V1__TypeDe
     }
     for (size_t i = 0; is && i < old->n_fields; i++) {
         const Sherd__V1__TypeField *x = old->fields[i], *y = now->fields[i];
-        is = x->dropped == y->dropped &&
+        is = x->dropped == y->dropped && (field_is_cleared(x) || !field_is_cleared(y)) &&
              (x->dropped || (x->type == y->type && x->typmod == y->typmod &&
                              x->domain == y->domain && strcmp(x->name, y->name) == 0));
     }

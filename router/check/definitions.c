@@ -7,6 +7,7 @@
 #include "base/turn.h"
 #include "catalog/acl.h"
 #include "catalog/dependency.h"
+#include "catalog/derived/row_values.h"
 #include "catalog/inherit.h"
 #include "catalog/names.h"
 #include "exec/exec.h"
@@ -141,6 +142,34 @@ static struct status *see_keys(struct survey *s, const Sherd__V1__TableDesc *t)
     return NULL;
 }
 
+/* Without a key on such a field, the table is only slower. */
+static struct status *see_fields(struct survey *s, const Sherd__V1__TableDesc *t)
+{
+    struct exec *x = s->x;
+    const Sherd__V1__TypeDesc *type = table_find_uncleared(x->env.catalog, t);
+    if (type == NULL) {
+        return NULL;
+    }
+    struct status *st = table_check_cleared_keys(x->env.catalog, t);
+    const char *name = full_name(x, t->schema_id, t->name);
+    const char *error =
+        st != NULL ? arena_strdup(x->arena, st->message)
+                   : arena_printf(x->arena,
+                                  "its values of \"%s\" may have a field that an earlier release "
+                                  "has dropped, so shards cannot filter its rows",
+                                  type->name);
+    const char *remedy = st != NULL && partition_key_find_uncleared(x->env.catalog, t) != NULL
+                             ? arena_strdup(x->arena, st->hint)
+                             : arena_printf(x->arena, "REINDEX TABLE %s;", name);
+    status_free(st);
+    const char *object =
+        object_description(&x->env, x->arena, (struct object_ref){OBJECT_RELATION, t->id, 0});
+    system_row(s->out,
+               (struct datum[]){datum_bytes(slice_str(object)), datum_bytes(slice_str(error)),
+                                datum_bytes(slice_str(remedy))});
+    return arena_reserve(x->arena, 0);
+}
+
 /* Only an owner can mend a definition. */
 static bool is_owner(const struct plan_env *env, uint32_t owner)
 {
@@ -171,6 +200,7 @@ struct status *system_fill_refused_definitions(struct fiber *f, struct exec *x,
             is_owner(&x->env, OWNER_OF(x->env.catalog, all.v[i]))) {
             TRY(definitions_each(&all.v[i]->base, see_definition, &s));
             TRY(see_keys(&s, all.v[i]));
+            TRY(see_fields(&s, all.v[i]));
         }
     }
     catalog_each_in_database(x->env.catalog, x->env.database_id, see_member, &s);

@@ -10,6 +10,7 @@
 #include "analyze/routine/key_rules.h"
 #include "base/scoped.h"
 #include "catalog/acl.h"
+#include "catalog/derived/row_values.h"
 #include "catalog/names.h"
 #include "router/geos_change.h"
 #include "sql/numeric.h"
@@ -260,7 +261,8 @@ static struct status *verify_row(struct row_check *r)
                                            "The row does not satisfy the constraint.")));
         }
     }
-    if (rules->bound != NULL) {
+    if (rules->bound != NULL &&
+        partition_key_find_uncleared(r->c->x->env.catalog, rules->table) == NULL) {
         TRY(verify_condition(r, &(struct row_rule){.e = rules->bound},
                              about_row(r, PROBLEM_PARTITION, NULL,
                                        "The row lies outside the bounds of the partition.")));

@@ -7,6 +7,8 @@
 
 #include "analyze/option_rows.h"
 #include "catalog/names.h"
+#include "ddl/table/alter.h"
+#include "ddl/type/dropped_field.h"
 #include "router_internal.h"
 
 #include "catalog/partition.h"
@@ -189,6 +191,14 @@ struct status *ddl_vacuum(struct ddl *d, const PgQuery__VacuumStmt *s)
     return s->n_rels == 0 && !does_nothing ? maintain_database(d, s, &vacuum) : NULL;
 }
 
+static struct status *clear_and_reindex(struct ddl *d, uint32_t id, struct reindex_options options)
+{
+    if (!options.is_online) {
+        TRY(dropped_fields_clear_in_table(d, id));
+    }
+    return reindex_table(d, table_now(d, id), NULL, options);
+}
+
 /* ---- REINDEX ---- */
 
 struct status *ddl_reindex(struct ddl *d, const PgQuery__ReindexStmt *s)
@@ -211,7 +221,7 @@ struct status *ddl_reindex(struct ddl *d, const PgQuery__ReindexStmt *s)
             return NULL;
         }
         return is_table(&r)
-                   ? reindex_table(d, r.table, NULL, options)
+                   ? clear_and_reindex(d, r.table->id, options)
                    : status_sql(INVALID, "42809", "\"%s\" is not a table or materialized view",
                                 relation_name(&r));
     case PG_QUERY__REINDEX_OBJECT_TYPE__REINDEX_OBJECT_SCHEMA: {

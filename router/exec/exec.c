@@ -6,6 +6,7 @@
  */
 #include "exec.h"
 #include "analyze/rights.h"
+#include "exec/read/cleared_rows.h"
 #include "exec/read/system_reuse.h"
 
 #include "analyze/analyze.h"
@@ -353,7 +354,11 @@ static struct status *open_leaf(struct run *r, struct arena *a, const struct pno
             return lookup_scan(r, a, n, out);
         }
         *out = n->scan->nearest != NULL ? nearest_scan_open(r, a, n) : NULL;
-        return *out != NULL ? NULL : scan_open(r, a, n, NULL, out);
+        if (*out == NULL) {
+            return scan_open(r, a, n, NULL, out);
+        }
+        *out = op_cleared_rows(r, a, *out);
+        return NULL;
     case P_APPEND:
         return append_open(r, a, n, n->append->is_looked_up ? r->looked_up : NULL, out);
     case P_SYSTEM:

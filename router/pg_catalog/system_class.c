@@ -3,6 +3,7 @@
 #include "ddl/access/access.h"
 #include "ddl/ddl.h"
 #include "ddl/table/constraints.h"
+#include "metadata/cleared_field.h"
 #include "print/print.h"
 #include "system_internal.h"
 #include "system_stats.h"
@@ -339,7 +340,7 @@ static void attribute_row(struct row_maker *m, const struct attribute *c)
     put_int(m, c->attnum);
     put_int(m, t->category == 'A' ? 1 : 0);
     put_int(m, -1); /* attcacheoff */
-    put_int(m, c->domain != 0 ? -1 : c->typmod);
+    put_int(m, c->domain != 0 || c->typmod == TYPMOD_CLEARED ? -1 : c->typmod);
     put_bool(m, t->len > 0 && t->len <= 8);
     put_char(m, t->align);
     put_char(m, c->storage != 0 ? (char)c->storage : type_storage_of(c->type));

@@ -1,13 +1,14 @@
 /* See append.h. */
 #include "append.h"
 
+#include "access.h"
 #include "analyze/analyze.h"
 #include "analyze/analyze_limits.h"
 #include "analyze/execute_right.h"
 #include "analyze/partition_tree.h"
 #include "base/turn.h"
+#include "catalog/derived/row_values.h"
 #include "catalog/inherit.h"
-#include "access.h"
 #include "controls.h"
 #include "index_use.h"
 #include "order.h"
@@ -35,7 +36,10 @@ static void plan_pruning(struct pruning c, const struct partition *level, int nc
                            .is_partition_key = true,
                            .is_lookup = c.outer != NULL};
     for (int i = 0; i < key.ncolumns; i++) {
-        const struct expr *e = index_expr(c.p, c.table, level->key->columns[i]->sql);
+        const Sherd__V1__PartitionColumn *column = level->key->columns[i];
+        const struct expr *e = type_find_uncleared(c.p->env->catalog, column->type) == NULL
+                                   ? index_expr(c.p, c.table, column->sql)
+                                   : NULL;
         bool is_column = e != NULL && e->kind == EXPR_COLUMN;
         key.parts[i] = (struct key_part){.var = is_column ? e->index : -1,
                                          .expr = is_column ? NULL : e,

@@ -7,6 +7,7 @@
 #include "analyze/routine/key_rules.h"
 #include "catalog/acl.h"
 #include "catalog/collation.h"
+#include "catalog/derived/row_values.h"
 #include "simplify.h"
 #include "sql/legacy_keys.h"
 
@@ -85,7 +86,9 @@ bool index_is_usable(const struct planner *p, const Sherd__V1__IndexDesc *ix, bo
 bool index_has_rows(struct planner *p, const struct rel *table, const Sherd__V1__IndexDesc *ix,
                     int nconds, struct expr *const *conds)
 {
-    if (!plan_env_may_scan(p->env, ix) || (p->env->avoids_indexes && !ix->primary)) {
+    if (!plan_env_may_scan(p->env, ix) ||
+        (!ix->primary &&
+         (p->env->avoids_indexes || index_has_uncleared(p->env->catalog, table->table, ix)))) {
         return false;
     }
     if (!index_is_partial(ix)) {

@@ -3,6 +3,7 @@
 
 #include "analyze/expr/collate.h"
 #include "analyze/expr/row_address.h"
+#include "catalog/derived/row_values.h"
 #include "estimate.h"
 #include "index_use.h"
 #include "key_value.h"
@@ -17,8 +18,10 @@ static void add_parts(struct key_desc *key, const Sherd__V1__IndexDesc *ix)
     const Sherd__V1__TableDesc *t = key->table->table;
     for (size_t i = 0; i < ix->n_columns && key->ncolumns < KEY_COLUMNS_MAX; i++) {
         const Sherd__V1__ColumnDesc *c = t->columns[ix->columns[i]->ordinal];
+        bool is_uncleared = type_find_uncleared(key->p->env->catalog, c->type) != NULL;
         key->parts[key->ncolumns++] = (struct key_part){
-            .var = c->is_virtual ? -1 : key->table->col_vars[ix->columns[i]->ordinal],
+            .var =
+                c->is_virtual || is_uncleared ? -1 : key->table->col_vars[ix->columns[i]->ordinal],
             .expr = c->is_virtual ? index_expr(key->p, key->table, c->generated_sql) : NULL,
             .ordinal = (int)ix->columns[i]->ordinal,
             .form = index_key_column(t, ix->columns[i])};

@@ -2,6 +2,7 @@
  * Plans: made from a parsed statement, shared by its executions, thrown away when what they were
  * made from has changed.
  */
+#include "catalog/derived/row_values.h"
 #include "claims.h"
 #include "collated_groups.h"
 #include "early/first_rows.h"
@@ -310,6 +311,18 @@ static struct status *make_nodes(struct plan *p, struct planner *pl, bool is_cur
     return NULL;
 }
 
+/* Rules 1 and 3 of catalog/derived/row_values.h. */
+static struct status *allow_for_uncleared_fields(const struct query *q, struct plan_env *env)
+{
+    for (int i = 0; i < q->ndeps; i++) {
+        env->avoids_pushdown |= table_find_uncleared(env->catalog, q->deps[i]) != NULL;
+        if (q->has_locks) {
+            TRY(table_check_cleared_keys(env->catalog, q->deps[i]));
+        }
+    }
+    return NULL;
+}
+
 static struct status *make(struct plan *p, struct analyzer *z, const PgQuery__Node *n,
                            const struct datum *values, bool is_report)
 {
@@ -335,6 +348,7 @@ static struct status *make(struct plan *p, struct analyzer *z, const PgQuery__No
     FAILPOINT_ASSERT(FP_PLAN_QUERY);
     struct plan_env pinned = *z->env;
     pinned.outline = origin_outline(p, z->env);
+    TRY(allow_for_uncleared_fields(q, &pinned));
     struct planner pl = {.q = q, .a = p->arena, .f = z->f, .env = &pinned, .nneeded = q->nvars};
     pl.values = values;
     pl.nvalues = nvalues;

@@ -264,7 +264,7 @@ struct plan {
     uint64_t io_key;               /* type_io_key() of whom it was made for */
     int npath;                     /* and the search path */
     uint32_t *path;
-    struct type_io text_io, fold_io; /* formats.h */
+    struct type_io text_io, fold_io;        /* formats.h */
     struct routine_uses *routines; /* catalog/routine_uses.h */
     const char *outline, *outline_refusal; /* router/plan_outline.h */
     bool follows_outline;
@@ -380,6 +380,9 @@ struct status *plan_write_make(struct planner *p, struct dml *d, struct pnode *i
 struct status *table_write_make(struct fiber *f, const struct plan_env *env, struct arena *a,
                                 const Sherd__V1__TableDesc *t, const struct dml *d,
                                 struct table_write *out) STATUS_MUST_CHECK;
+/* table_check_cleared_keys() for the table and its leaves. */
+struct status *write_check_cleared_keys(const struct catalog *c,
+                                        const struct table_write *w) STATUS_MUST_CHECK;
 /* partition_write.c: the end of table_write_make(). */
 struct status *table_write_family(struct fiber *f, const struct plan_env *env, struct arena *a,
                                   const struct dml *d, struct table_write *w) STATUS_MUST_CHECK;

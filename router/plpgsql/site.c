@@ -127,6 +127,7 @@ struct status *pl_input_value(struct pl_frame *fr, struct pl_input in, struct da
 
 struct binder {
     struct plan_variables hook;
+    bool needs_portal; /* A variable may have a value for a dropped field. */
     struct pl_frame *fr;
     struct pl_site *site;
     struct pl_binding *b;
@@ -196,13 +197,31 @@ static uint32_t declared_collation(const struct pl_frame *fr, struct analyzer *z
     return collation_of_domain(c, type->domain);
 }
 
+/* The binding must not outlast a change of the type, or of one inside it. */
+// NOLINTNEXTLINE(misc-no-recursion): a type cannot contain itself
+static void depend_on_fields(struct analyzer *z, type_oid type)
+{
+    const Sherd__V1__TypeDesc *row = row_type_in(z->env->catalog, type);
+    if (row != NULL) {
+        query_types(z->q, row);
+    }
+    for (size_t i = 0; row != NULL && i < row->n_fields; i++) {
+        depend_on_fields(z, row->fields[i]->dropped ? 0 : row->fields[i]->type);
+    }
+}
+
 static struct status *input_expr(struct binder *x, struct analyzer *z, struct pl_input in,
                                  const char *name, const struct pl_type *type, int location,
                                  struct expr **out)
 {
+    /* pl_input_value() clears only a whole record. A portal clears all its parameters. */
+    bool is_whole_record = in.field == PL_WHOLE && x->fr->slots[in.slot].shape != NULL;
+    depend_on_fields(z, type->oid);
+    x->needs_portal |= !is_whole_record && row_has_dropped_field(z->env->catalog, type->oid);
     if (x->gives_values) {
         struct datum value;
         TRY(pl_input_value(x->fr, in, &value));
+        TRY(row_clear_dropped(z->env->catalog, x->fr->scratch, type->oid, &value, &(bool){false}));
         TRY(arena_reserve(z->a, value.is_null || pl_is_inline(type->oid) ? 0 : value.len));
         *out = expr_const(z->a, type->oid, datum_copy(z->a, type->oid, &value));
         (*out)->location = location;
@@ -555,7 +574,7 @@ static struct status *plan_once(struct binder *x, struct lookups *lookups)
     }
     b->type = b->columns != NULL && n > 0 ? b->columns->fields[0].type : pl_type_of(TYPE_UNKNOWN);
     b->is_inline = pl_is_inline(b->type.oid);
-    if (x->value != NULL && x->site->is_bare && !x->has_failing_constant) {
+    if (x->value != NULL && x->site->is_bare && !x->has_failing_constant && !x->needs_portal) {
         pl_compile_nodes(b, x->value, x->site->target.variable != NULL && b->is_converted);
     }
     return NULL;

@@ -13,10 +13,11 @@
 #include "analyze/expr/row_collation.h"
 #include "catalog/collation.h"
 #include "catalog/covering.h"
-#include "sql/text/casefold.h"
+#include "ddl/type/dropped_field.h"
 #include "sql/collator.h"
 #include "sql/search.h"
 #include "sql/spatial/index.h"
+#include "sql/text/casefold.h"
 
 /* What the expressions and the predicate of an index call. */
 struct index_calls {
@@ -95,6 +96,7 @@ struct status *index_set_order(struct ddl *d, const Sherd__V1__TableDesc *t,
                                Sherd__V1__IndexDesc *ix)
 {
     struct index_calls calls;
+    TRY(dropped_fields_refuse_keys(d, t));
     TRY(index_calls(d, t, ix, &calls));
     for (size_t i = 0; i < ix->n_columns; i++) {
         Sherd__V1__IndexColumn *key = ix->columns[i];

@@ -2,6 +2,7 @@
  * transaction, in the strongest mode that any of them needs (lock.c). */
 #include "alter.h"
 #include "constraints.h"
+#include "ddl/type/dropped_field.h"
 #include "not_null.h"
 #include "ttl.h"
 
@@ -28,10 +29,13 @@
 struct status *commit_table(struct ddl *d, Sherd__V1__TableDesc *t)
 {
     struct slice key = key_id4(d, "table/", t->id);
+    bool drops_field = table_drops_field(d, t);
+    TRY(dropped_fields_refuse_keys(d, t));
     ddl_raise_version(d, t);
     ddl_compare(d, key);
     ddl_put(d, key, t);
-    return ddl_apply(d);
+    TRY(ddl_apply(d));
+    return drops_field ? dropped_fields_clear(d, t->id) : NULL;
 }
 
 const char *table_ref(struct ddl *d, const Sherd__V1__TableDesc *t)

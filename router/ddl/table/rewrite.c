@@ -10,6 +10,7 @@
  */
 #include "alter.h"
 #include "analyze/execute_right.h"
+#include "catalog/derived/row_values.h"
 #include "ddl/copy/move_plan.h"
 #include "ddl/publication/publication.h"
 #include "ddl/rows.h"
@@ -168,6 +169,20 @@ static struct slice *keys_of(struct arena *a, const Sherd__V1__TableDesc *t,
     return keys;
 }
 
+static struct status *clear_dropped_fields(const struct rewrite *w, struct arena *a,
+                                           struct row_copy *rows, int n)
+{
+    bool is_changed = false;
+    for (size_t c = 0; c < w->old->n_columns; c++) {
+        type_oid type = w->old->columns[c]->type;
+        bool may_have = !w->old->columns[c]->dropped && row_type_in(w->d->catalog, type) != NULL;
+        for (int r = 0; may_have && r < n; r++) {
+            TRY(row_clear_dropped(w->d->catalog, a, type, &rows[r].values[c], &is_changed));
+        }
+    }
+    return NULL;
+}
+
 static struct status *change_rows(void *ctx, struct arena *a, struct row_copy *rows, int n)
 {
     struct rewrite *w = ctx;
@@ -178,6 +193,7 @@ static struct status *change_rows(void *ctx, struct arena *a, struct row_copy *r
     uint64_t before = w->counts_growth ? stored_size(a, w->old, rows, n) : 0;
     int watched = w->rekeying.trail != NULL ? n : 0;
     const struct slice *old_keys = keys_of(a, w->old, rows, watched);
+    TRY(clear_dropped_fields(w, a, rows, n));
     txn_watch_writes(w->d->x->txn, &w->watch.writes); /* A write to the old rows would be lost. */
     struct status *computed = compute(w, a, rows, n);
     txn_end_watch(w->d->x->txn);

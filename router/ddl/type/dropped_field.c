@@ -1,61 +1,30 @@
 /* See dropped_field.h. */
 #include "dropped_field.h"
 
+#include "base/scoped.h"
+#include "catalog/derived/row_values.h"
 #include "catalog/mentions.h"
 #include "catalog/partition.h"
+#include "ddl/access/handles.h"
+#include "ddl/rows.h"
 #include "ddl/table/alter.h"
+#include "metadata/cleared_field.h"
 #include "router_internal.h"
 #include "row_type.h"
+#include "type.h"
 
-struct search {
+struct storing_tables {
     struct ddl *d;
     const Sherd__V1__TypeDesc *type;
-    const char *field;
     struct table_set tables;
 };
 
-/* The condition that `value` has the field, at any depth; nullptr if its type cannot have it. */
-// NOLINTNEXTLINE(misc-no-recursion): a type cannot contain itself
-static const char *has_field(const struct search *s, const char *value, type_oid type, int depth)
-{
-    struct ddl *d = s->d;
-    if (!row_type_contains(d, type, s->type)) {
-        return nullptr;
-    }
-    if (type_element(type) != 0) {
-        const char *item = arena_printf(d->a, "a%d.item", depth);
-        return arena_printf(d->a,
-                            "EXISTS (SELECT FROM (SELECT pg_catalog.unnest(%s) AS item) AS a%d "
-                            "WHERE %s)",
-                            value, depth, has_field(s, item, type_element(type), depth + 1));
-    }
-    const Sherd__V1__TypeDesc *row = catalog_type_by_id(d->catalog, type_user_id(type));
-    if (row->id == s->type->id) { /* IS NOT NULL would ask about the fields of a nested row. */
-        return arena_printf(d->a, "pg_catalog.num_nonnulls((%s).%s)::pg_catalog.bool", value,
-                            quoted(d, s->field));
-    }
-    const char *any = "false";
-    for (size_t i = 0; i < row->n_fields; i++) {
-        const Sherd__V1__TypeField *f = row->fields[i];
-        const char *part = arena_printf(d->a, "(%s).%s", value, quoted(d, f->name));
-        const char *has = f->dropped ? nullptr : has_field(s, part, f->type, depth);
-        any = has != nullptr ? arena_printf(d->a, "%s OR %s", any, has) : any;
-    }
-    return any;
-}
-
-static const char *column_has_field(const struct search *s, const Sherd__V1__ColumnDesc *c)
-{
-    return c->dropped
-               ? nullptr
-               : has_field(s, arena_printf(s->d->a, "t.%s", quoted(s->d, c->name)), c->type, 0);
-}
-
 static bool see_table(void *ctx, const Sherd__V1__TableDesc *t)
 {
-    struct search *s = ctx;
+    struct storing_tables *s = ctx;
     for (size_t i = 0; i < t->n_columns && !table_is_view(t); i++) {
-        if (column_has_field(s, t->columns[i]) != nullptr) {
+        const Sherd__V1__ColumnDesc *c = t->columns[i];
+        if (!c->dropped && row_type_contains(s->d, c->type, s->type)) {
             table_set_add(&s->tables, s->d->a, t);
             break;
         }
@@ -63,63 +32,187 @@ static bool see_table(void *ctx, const Sherd__V1__TableDesc *t)
     return true;
 }
 
-/* The bounds of the partitions are stored values too. */
-static struct status *check_partition_key(const struct search *s, const Sherd__V1__TableDesc *t)
+/* The bounds of the partitions are stored values too, and decide where the rows lie. */
+static struct status *check_partition_key(struct ddl *d, const Sherd__V1__TableDesc *t,
+                                          const Sherd__V1__TypeDesc *type)
 {
     for (size_t i = 0; t->partition_key != nullptr && i < t->partition_key->n_columns; i++) {
-        if (row_type_contains(s->d, t->partition_key->columns[i]->type, s->type)) {
+        if (row_type_contains(d, t->partition_key->columns[i]->type, type)) {
             return status_hint(
-                status_new(UNSUPPORTED,
-                           "cannot drop \"%s\" of \"%s\" because table \"%s\" is partitioned by it",
-                           s->field, s->type->name, t->name),
-                "Leave it unused, or move the rows to a table with another partition key.");
+                status_new(
+                    UNSUPPORTED,
+                    "cannot remove a field of \"%s\" because table \"%s\" is partitioned by it",
+                    type->name, t->name),
+                "Copy the rows into a table with another partition key, and drop this one.");
         }
     }
     return nullptr;
 }
 
-static struct status *check_table(const struct search *s, const Sherd__V1__TableDesc *t)
+static struct status *find_tables(struct ddl *d, uint32_t id, struct table_set *out)
 {
-    struct ddl *d = s->d;
-    TRY(check_partition_key(s, t));
-    /* A materialized view that has not been populated cannot be read. */
-    bool has_rows = !table_is_partitioned(t) && t->materialized != 1;
-    for (size_t i = 0; i < t->n_columns && has_rows; i++) {
-        const Sherd__V1__ColumnDesc *c = t->columns[i];
-        const char *has = column_has_field(s, c);
-        bool is_used = false;
-        if (has != nullptr) {
-            const char *sql = arena_printf(d->a, "SELECT 1 FROM %s AS t WHERE %s LIMIT 1",
-                                           table_alone(d, t), has);
-            TRY(query_first_key(d, t, sql, &is_used, nullptr));
-        }
-        if (is_used) {
-            return status_hint(
-                status_sql(
-                    CONSTRAINT, "55000",
-                    "cannot drop \"%s\" of \"%s\" because column \"%s.%s\" has values for it",
-                    s->field, s->type->name, t->name, c->name),
-                "Set it to NULL in those values first, as in UPDATE t SET column.field = NULL.");
-        }
+    struct storing_tables s = {.d = d, .type = catalog_type_by_id(d->catalog, id)};
+    each_table_mentioning(d->catalog, id, true, see_table, &s);
+    for (int i = 0; i < s.tables.count; i++) {
+        TRY(check_partition_key(d, s.tables.tables[i], s.type));
     }
+    *out = s.tables;
     return nullptr;
 }
 
 struct status *field_check_unused(struct ddl *d, uint32_t id, uint32_t ordinal)
 {
-    struct search s = {.d = d, .type = catalog_type_by_id(d->catalog, id)};
-    if (s.type == nullptr || ordinal >= s.type->n_fields || s.type->fields[ordinal]->dropped) {
-        return nullptr; /* The same statement has added it, or has dropped it already. */
+    const Sherd__V1__TypeDesc *type = catalog_type_by_id(d->catalog, id);
+    struct table_set tables = {};
+    return type != nullptr && ordinal < type->n_fields && !type->fields[ordinal]->dropped
+               ? find_tables(d, id, &tables)
+               : nullptr;
+}
+
+bool table_drops_field(const struct ddl *d, const Sherd__V1__TableDesc *t)
+{
+    const Sherd__V1__TableDesc *old = catalog_table_by_id(d->catalog, t->id);
+    bool drops = false;
+    for (size_t i = 0; old != nullptr && i < old->n_columns && i < t->n_columns; i++) {
+        drops |= t->columns[i]->dropped && !old->columns[i]->dropped;
     }
-    s.field = arena_strdup(d->a, s.type->fields[ordinal]->name);
-    each_table_mentioning(d->catalog, id, true, see_table, &s);
-    for (int i = 0; i < s.tables.count; i++) {
-        TRY(ddl_touch(d, s.tables.tables[i]));
-    }
-    TRY(s.tables.count > 0 ? ddl_apply(d) : nullptr);
-    s.type = catalog_type_by_id(d->catalog, id);
-    for (int i = 0; i < s.tables.count; i++) {
-        TRY(check_table(&s, table_now(d, s.tables.ids[i])));
+    return drops;
+}
+
+static struct status *batch_has_dropped(const struct ddl *d, const struct batch *b, bool *out)
+{
+    SCOPED_ARENA(a);
+    for (int c = 0; c < b->ncols; c++) {
+        for (int row = 0; row < b->nrows && !*out; row++) {
+            struct datum value = b->cols[c][row];
+            TRY(row_clear_dropped(d->catalog, a, b->types[c], &value, out));
+        }
     }
     return nullptr;
+}
+
+/* It reads the newest rows, which the lock keeps as they are. It would not see the transaction's own. */
+static struct status *may_have_dropped(struct ddl *d, const Sherd__V1__TableDesc *t, bool *out)
+{
+    *out = !table_is_partitioned(t) && txn_has_written(d->x->txn, t->id);
+    if (*out || table_is_partitioned(t) || is_empty_new(d, t)) {
+        return nullptr;
+    }
+    SCOPED_ARENA(a);
+    struct fragment fr = rows_fragment(a, t, t->version);
+    fr.ncolumns = 0;
+    for (int c = 0; c < fr.nrow_columns; c++) {
+        fr.columns[fr.ncolumns] = c;
+        fr.ncolumns +=
+            !t->columns[c]->dropped && row_type_in(d->catalog, t->columns[c]->type) != nullptr;
+    }
+    struct txn *look = txn_begin(
+        d->router, &(struct txn_options){.isolation = TXN_REPEATABLE_READ, .read_only = true});
+    struct op *scan = txn_scan(a, look, &fr, false);
+    struct batch *b = nullptr;
+    struct status *st = op_next(d->f, scan, &b);
+    while (st == nullptr && b != nullptr && !*out) {
+        st = batch_has_dropped(d, b, out);
+        st = st == nullptr && !*out ? op_next(d->f, scan, &b) : st;
+    }
+    op_close(scan);
+    txn_rollback(d->f, look);
+    return st;
+}
+
+/* Every rewrite clears the rows. */
+static struct status *clear_table(struct ddl *d, const Sherd__V1__TableDesc *t)
+{
+    bool has_dropped = false;
+    TRY(may_have_dropped(d, t, &has_dropped));
+    if (!has_dropped) {
+        return nullptr;
+    }
+    Sherd__V1__TableDesc *old = nullptr;
+    Sherd__V1__TableDesc *fresh = nullptr;
+    TRY(copy_table(d, t, &old));
+    TRY(copy_table(d, t, &fresh));
+    struct status *st = rewrite_table(d, old, fresh, nullptr, 0);
+    if (st != nullptr && strcmp(st->sqlstate, "23505") == 0) {
+        return status_hint(st,
+                           "Two rows of \"%s\" differ only in a dropped field. Delete one of them, "
+                           "or drop this key first.",
+                           old->name);
+    }
+    return st;
+}
+
+static struct status *mark_cleared(struct ddl *d, uint32_t id)
+{
+    const Sherd__V1__TableDesc *old = catalog_table_by_id(d->catalog, id);
+    if (old != nullptr) {
+        Sherd__V1__TableDesc *t = nullptr;
+        TRY(copy_table(d, old, &t));
+        for (size_t i = 0; i < t->n_columns; i++) {
+            if (t->columns[i]->dropped && !t->columns[i]->is_virtual) {
+                t->columns[i]->typmod = TYPMOD_CLEARED;
+            }
+        }
+        return commit_table(d, t);
+    }
+    Sherd__V1__TypeDesc *type = nullptr;
+    TRY(pb_copy(catalog_type_by_id(d->catalog, id), d->a, (void **)&type));
+    for (size_t i = 0; i < type->n_fields; i++) {
+        if (type->fields[i]->dropped) {
+            type->fields[i]->typmod = TYPMOD_CLEARED;
+        }
+    }
+    type_put(d, type);
+    return ddl_apply(d);
+}
+
+static bool has_own_uncleared(const Sherd__V1__TypeDesc *type)
+{
+    bool has = false;
+    for (size_t i = 0; type != nullptr && i < type->n_fields; i++) {
+        has |= type->fields[i]->dropped && !field_is_cleared(type->fields[i]);
+    }
+    return has;
+}
+
+struct status *dropped_fields_clear(struct ddl *d, uint32_t id)
+{
+    if (!has_own_uncleared(catalog_type_by_id(d->catalog, id))) {
+        return nullptr;
+    }
+    TRY(mark_cleared(d, id));
+    struct table_set tables = {};
+    TRY(find_tables(d, id, &tables));
+    for (int i = 0; i < tables.count; i++) {
+        TRY(ddl_touch(d, tables.tables[i]));
+    }
+    if (tables.count > 0) {
+        TRY(ddl_apply(d));
+    }
+    for (int i = 0; i < tables.count; i++) {
+        TRY(clear_table(d, table_now(d, tables.ids[i])));
+    }
+    return nullptr;
+}
+
+struct status *dropped_fields_clear_in_table(struct ddl *d, uint32_t table_id)
+{
+    for (;;) {
+        const Sherd__V1__TypeDesc *type = table_find_uncleared(d->catalog, table_now(d, table_id));
+        if (type == nullptr) {
+            return nullptr;
+        }
+        uint32_t id = type->id;
+        TRY(open_object(d, ACL_TYPE, id, NEED_OWNER));
+        TRY(dropped_fields_clear(d, id));
+    }
+}
+
+struct status *dropped_fields_refuse_keys(const struct ddl *d, const Sherd__V1__TableDesc *t)
+{
+    const Sherd__V1__TableDesc *old = catalog_table_by_id(d->catalog, t->id);
+    bool is_writable = old != nullptr && !schema_is_new(d->schema, t->id) &&
+                       table_find_uncleared(d->catalog, old) != nullptr &&
+                       !status_consume(table_check_cleared_keys(d->catalog, old));
+    return is_writable ? table_check_cleared_keys(d->catalog, t) : nullptr;
 }

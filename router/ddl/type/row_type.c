@@ -8,25 +8,20 @@
 #include "row_type.h"
 
 #include "catalog/definition.h"
-#include "catalog/mentions.h"
+#include "catalog/derived/row_values.h"
 #include "catalog/derived/system_row_types.h"
+#include "catalog/mentions.h"
 #include "router_internal.h"
 #include "type.h"
-
-static const Sherd__V1__TypeDesc *row_desc(struct ddl *d, type_oid type)
-{
-    return type_is_row(type) || type_is_row(type_element(type))
-               ? catalog_type_by_id(d->catalog, type_user_id(type))
-               : NULL;
-}
 
 struct status *row_type_use(struct ddl *d, type_oid type)
 {
     if (type_is_system_row(type)) {
         return NULL;
     }
-    const Sherd__V1__TableDesc *t =
-        row_desc(d, type) != NULL ? catalog_table_by_id(d->catalog, type_user_id(type)) : NULL;
+    const Sherd__V1__TableDesc *t = row_type_in(d->catalog, type) != NULL
+                                        ? catalog_table_by_id(d->catalog, type_user_id(type))
+                                        : NULL;
     if (t == NULL) {
         return NULL;
     }
@@ -49,14 +44,14 @@ bool row_type_contains(struct ddl *d, type_oid type, const Sherd__V1__TypeDesc *
 {
     struct buf types = {0};
     bool found = false;
-    push_once(&types, row_desc(d, type));
+    push_once(&types, row_type_in(d->catalog, type));
     for (size_t at = 0; at < types.len && !found; at += sizeof(uint32_t)) {
         const Sherd__V1__TypeDesc *t = catalog_type_by_id(d->catalog, get_u32(types.data + at));
         found = t->id == inner->id;
         for (size_t i = 0; i < t->n_fields; i++) {
             if (!t->fields[i]->dropped) {
                 found |= domain_is_over(d->catalog, t->fields[i]->domain, inner);
-                push_once(&types, row_desc(d, t->fields[i]->type));
+                push_once(&types, row_type_in(d->catalog, t->fields[i]->type));
             }
         }
     }
@@ -146,11 +141,38 @@ static bool see_texts(void *ctx, const Sherd__V1__TableDesc *t)
     return s->st == NULL;
 }
 
+/* Nothing respells a literal of a table's row type in the default of a parameter, or in a domain. */
+static struct status *refuse_row_literal(void *ctx, const struct definition *def)
+{
+    const struct search *s = ctx;
+    if (def->sources != NULL ||
+        (strstr(*def->sql, "'(") == NULL && strstr(*def->sql, "'{") == NULL)) {
+        return NULL;
+    }
+    return status_hint(status_sql(CONSTRAINT, "2BP01",
+                                  "type %s cannot change because \"%s\" may have a literal of it",
+                                  s->type->name,
+                                  def->routine != NULL ? def->routine->name : def->domain->name),
+                       "Remove that default or constraint, and add it again afterwards.");
+}
+
+static struct status *refuse_row_literals(struct search *s)
+{
+    struct mentioners all = mentioners_of(s->d->catalog, s->d->a, &s->type->id, 1, true);
+    for (int i = 0; i < all.n; i++) {
+        if (hit_routine(&all.v[i]) != NULL || hit_type(&all.v[i]) != NULL) {
+            TRY(definitions_each(all.v[i].desc, refuse_row_literal, s));
+        }
+    }
+    return NULL;
+}
+
 struct status *row_type_refuse_spelled(struct ddl *d, uint32_t id)
 {
     struct search s = {.d = d, .type = catalog_type_by_id(d->catalog, id)};
     if (s.type != NULL) {
         each_table_mentioning(d->catalog, id, true, see_texts, &s);
     }
-    return s.st;
+    bool is_table = s.type != NULL && catalog_table_by_id(d->catalog, id) != NULL;
+    return s.st == NULL && is_table ? refuse_row_literals(&s) : s.st;
 }

@@ -152,7 +152,6 @@ static struct status *drop_field(struct ddl *d, Sherd__V1__TypeDesc *t,
         return no_field(t, c->name);
     }
     TRY(drop_dependents(d, (struct object_ref){OBJECT_COLUMN, t->id, (uint32_t)i}, c->behavior));
-    TRY(field_check_unused(d, t->id, (uint32_t)i));
     const Sherd__V1__TypeDesc *now = catalog_type_by_id(d->catalog, t->id);
     for (size_t k = 0; k < now->n_fields; k++) { /* CASCADE may have come back to other fields. */
         t->fields[k]->dropped |= now->fields[k]->dropped;
@@ -173,7 +172,8 @@ struct status *composite_remove_field(struct ddl *d, const Sherd__V1__TypeDesc *
     comments_forget(d, CLASS_PG_CLASS, t->id, ordinal + 1);
     TRY(type_respell(d, t));
     type_put(d, t);
-    return ddl_apply(d);
+    TRY(ddl_apply(d));
+    return dropped_fields_clear(d, t->id);
 }
 
 struct status *composite_alter(struct ddl *d, const PgQuery__AlterTableStmt *s)
@@ -205,7 +205,8 @@ struct status *composite_alter(struct ddl *d, const PgQuery__AlterTableStmt *s)
     }
     TRY(type_respell(d, t));
     type_put(d, t);
-    return ddl_apply(d);
+    TRY(ddl_apply(d));
+    return dropped_fields_clear(d, t->id);
 }
 
 struct status *composite_rename_field(struct ddl *d, const PgQuery__RenameStmt *s)

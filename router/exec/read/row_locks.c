@@ -9,6 +9,7 @@
 #include "analyze/partition_tree.h"
 #include "base/buggify.h"
 #include "base/scoped.h"
+#include "cleared_rows.h"
 #include "demand.h"
 #include "exec/write/writer.h"
 #include "plan/row_locks.h"
@@ -163,6 +164,7 @@ static struct status *lock_stored(const struct locking *k, int first, int end, e
     if (k->snapshot != 0 && (wait == LOCK_SKIP || k->l->mode == LOCK_NONE) && !k->l->is_ordered) {
         txn_scan_at(op, k->snapshot);
     }
+    op = op_cleared_rows(k->r, k->a, op);
     struct batch *b = NULL;
     struct status *st = op_next(k->r->f, op, &b);
     while (st == NULL && b != NULL) {

@@ -7,6 +7,7 @@
 #include "analyze/analyze.h"
 #include "analyze/analyze_limits.h"
 #include "base/check.h"
+#include "cleared_rows.h"
 #include "demand.h"
 #include "join.h"
 #include "plan/reports.h"
@@ -256,5 +257,6 @@ struct status *scan_open(struct run *r, struct arena *a, const struct pnode *n,
     if (r->offset != NULL && r->offset->scan == n && txn_scan_skips(*out, r->offset->rows)) {
         r->offset->rows = 0;
     }
+    *out = op_cleared_rows(r, a, *out);
     return NULL;
 }

@@ -18,6 +18,7 @@
 #include "bulk/sorter.h"
 #include "changed.h"
 #include "exclusion.h"
+#include "exec/read/cleared_rows.h"
 #include "exec/read/singly.h"
 #include "pending.h"
 #include "router/router.h"
@@ -157,7 +158,7 @@ static struct status *look_up(struct writer *w, const struct index_write *iw, in
     fr->nspans = spans.n;
     fr->spans = spans.spans;
     struct batch_list found = {0};
-    TRY(materialize(r, a, txn_scan(a, r->x->txn, fr, false), &found));
+    TRY(materialize(r, a, op_cleared_rows(r, a, txn_scan(a, r->x->txn, fr, false)), &found));
     for (int i = 0; i < found.n; i++) {
         TRY(rows_virtual(r, t, a, found.b[i]));
         for (int k = 0; k < found.b[i]->nrows; k++) {

@@ -94,12 +94,14 @@ def check_dropped_fields(w):
             (composite, "kind", "{}", "ALTER TYPE two DROP ATTRIBUTE b"),
             (plain, "two", "{}", "ALTER TABLE two DROP b")):
         w.rows(f"CREATE TYPE unit AS (n int); {definition}; CREATE TYPE nest AS (i int, twos two[]); CREATE DOMAIN kind AS two;"
-               f"CREATE TABLE kept (t {column})")
+               f"CREATE TABLE kept (t {column}); CREATE INDEX ON kept (t); CREATE TABLE keyed (t {column} PRIMARY KEY)")
         with_field, without = (value.format(f"(1, {b})::two") for b in ("ROW(NULL)", "NULL"))
-        w.rows(f"INSERT INTO kept VALUES ({with_field}), ({without})")
+        w.rows(f"INSERT INTO kept VALUES ({with_field}), ({without}); INSERT INTO keyed TABLE kept")
         refusal, = answers(w, [drop])
-        assert refusal[:5] == "55000" and '"kept.t"' in refusal, (drop, refusal)
-        w.rows(f"UPDATE kept SET t = {without}; {drop}")
+        assert refusal[:5] == "23505" and "keyed_pkey" in refusal, (drop, refusal)
+        w.rows(f"DELETE FROM keyed WHERE t = {without}")
+        w.rows(drop)
+        assert w.rows(f"SELECT count(*) FROM kept JOIN keyed USING (t) WHERE t = {value.format('ROW(1)::two')}") == [("2",)], drop
         w.rows(f"INSERT INTO kept VALUES ({value.format('ROW(1)::two')})")
         assert w.rows("SELECT count(DISTINCT t), count(*) FROM kept") == [("1", "3")], drop
         w.rows("DROP SCHEMA fields CASCADE; CREATE SCHEMA fields")

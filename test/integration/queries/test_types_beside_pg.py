@@ -100,7 +100,7 @@ CASES = {
         "UPDATE t SET d.m = NULL WHERE (d).m IS NOT NULL", "DROP TYPE mood CASCADE", "SELECT d FROM t ORDER BY id", "DROP TYPE deep CASCADE", schema.COLUMNS],
     "changing composite types": [
         ADDR, "CREATE TABLE t (id int, a addr)", "INSERT INTO t VALUES (1, '(x,1,)')", "ALTER TYPE addr ADD ATTRIBUTE c text", "SELECT * FROM t", "INSERT INTO t VALUES (2, '(y,2,,z)')", "ALTER TYPE addr ADD ATTRIBUTE c int",
-        "UPDATE t SET a.zip = NULL", "ALTER TYPE addr DROP ATTRIBUTE zip", "SELECT a, (a).* FROM t ORDER BY id", "INSERT INTO t VALUES (3, ROW('w', NULL, 'v'))", "ALTER TYPE addr DROP ATTRIBUTE zip", "ALTER TYPE addr DROP ATTRIBUTE IF EXISTS zip",
+        "ALTER TYPE addr DROP ATTRIBUTE zip", "SELECT a, (a).* FROM t ORDER BY id", "INSERT INTO t VALUES (3, ROW('w', NULL, 'v'))", "ALTER TYPE addr DROP ATTRIBUTE zip", "ALTER TYPE addr DROP ATTRIBUTE IF EXISTS zip",
         "ALTER TYPE addr RENAME ATTRIBUTE c TO d", "ALTER TYPE addr RENAME ATTRIBUTE c TO e", "ALTER TYPE addr ADD ATTRIBUTE me addr", "SELECT (a).d, a FROM t ORDER BY id", "ALTER TYPE addr RENAME TO address", "SELECT '(a,,b)'::address",
         "BEGIN", "ALTER TYPE address ADD ATTRIBUTE x int", "SELECT a FROM t ORDER BY id", "ROLLBACK", "SELECT a FROM t ORDER BY id"],
     "enums in transactions": [

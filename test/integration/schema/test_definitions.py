@@ -208,11 +208,57 @@ def old_intervals():
             check_intervals(c.connect(database=database))
 
 
+def check_dropped_fields(conn):
+    for column in "v", "a", "n", "d", "r", "ROW(v, m)":
+        expect_rows(conn, f"SELECT count(DISTINCT {column}) FROM plain", [(1,)])
+    for table in "plain", "copied", "indexed", "twins", "parted":
+        expect_rows(conn, f"SELECT count(*) FROM {table} WHERE v = '(1)'", [(3,)])
+        expect_rows(conn, f"SELECT v::text, count(*) FROM {table} GROUP BY v ORDER BY v", [("(1)", 3)])
+        expect_rows(conn, f"SELECT count(*) FROM {table} JOIN parent USING (v)", [(3,)])
+    expect_rows(conn, "SELECT count(*) FROM plain WHERE m = v AND a @> ARRAY[m] AND r = '(1)'::shape", [(3,)])
+    expect_rows(conn, "SELECT * FROM sherd_check()", [])
+
+
+def mend_dropped_fields(conn):
+    check_dropped_fields(conn)
+    listed = query(conn, "SELECT * FROM sherd_refused_definitions()")
+    expect(len(listed) == 9 and "REINDEX TABLE public.parent;" in [row[2] for row in listed], listed)
+    for sql in ("INSERT INTO parent VALUES ('(1)')", "DELETE FROM indexed", "UPDATE child SET id = 2", "TABLE twins FOR UPDATE",
+                "INSERT INTO parted_rest VALUES ('(1)')", "CREATE UNIQUE INDEX ON plain (v)", "CREATE INDEX CONCURRENTLY ON plain (v)",
+                "ALTER TABLE plain ADD UNIQUE (a)", "ALTER TABLE plain ADD FOREIGN KEY (v) REFERENCES parent"):
+        expect_error(conn, sql, "55000")
+    query(conn, """BEGIN; CREATE FUNCTION same() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN PERFORM FROM twins; RETURN NEW; END $$;
+        CREATE TRIGGER same BEFORE UPDATE ON plain FOR EACH ROW EXECUTE FUNCTION same()""")
+    expect_rows(conn, "UPDATE plain SET note = 'a' WHERE id = 1 AND v = '(1)' RETURNING a = '{(1)}'", [(True,)])
+    expect_rows(conn, "INSERT INTO plain VALUES (2) ON CONFLICT (id) DO UPDATE SET note = 'b' WHERE plain.v = '(1)' RETURNING id", [(2,)])
+    query(conn, "ROLLBACK")
+    expect_rows(conn, "SELECT count(*) FROM (SELECT FROM plain p JOIN plain q USING (v) FOR UPDATE) s", [(9,)])
+    expect_error(conn, "REINDEX TABLE parent", "0A000")
+    query(conn, "CREATE TABLE whole AS TABLE parted; DROP TABLE parted; ALTER TABLE whole RENAME TO parted")
+    expect_error(conn, "REINDEX TABLE parent", "23505")
+    query(conn, "ALTER TABLE twins DROP CONSTRAINT twins_pkey")
+    query(conn, "REINDEX TABLE plain")
+    expect_rows(conn, "SELECT * FROM sherd_refused_definitions()", [])
+    check_dropped_fields(conn)
+    expect_error(conn, "INSERT INTO parent VALUES ('(1)')", "23505")
+    expect_error(conn, "DELETE FROM parent WHERE v = '(1)'", "23503")
+    query(conn, "INSERT INTO child VALUES (2, '(2)')")
+
+
+def old_dropped_fields():
+    with StoredCluster("dropped-fields-1.0.0-rc.1") as c:
+        conn, url = c.connect_retry(), f"file://{c.dir}/backup"
+        mend_dropped_fields(conn)
+        expect_error(conn, f"RESTORE TABLE indexed AS again FROM '{url}'", "42804")
+        query(conn, f"RESTORE DATABASE sherd AS restored FROM '{url}'")
+        mend_dropped_fields(c.connect(database="restored"))
+
+
 def main():
     cases = (bound_at_the_start, later_starts_analyze_nothing, old_backup, new_backup_and_template, dump_and_load)
     with StoredCluster() as c:
         failed = run_cases([(case.__name__, lambda case=case: case(c)) for case in cases])
-    return run_cases([(case.__name__, case) for case in (crashing_definition, old_intervals)]) or failed
+    return run_cases([(case.__name__, case) for case in (crashing_definition, old_intervals, old_dropped_fields)]) or failed
 
 
 if __name__ == "__main__":

@@ -266,6 +266,14 @@ def a_dropped_field_decides_nothing(p):
     expect(got in ("40001", [("1",)]), got)
     got = p.other.rows("SELECT count(DISTINCT v), f() = ROW(1)::two FROM w")
     expect(got == [("1", "t")], got)
+    p.admin.rows("""CREATE TYPE duo AS (x int, y int); DO $$ DECLARE a duo[] = '{"(1,2)"}'; b duo[] = '{"(1,3)"}'; BEGIN
+        FOR i IN 1..2 LOOP ASSERT (a = b) = (i = 2); ALTER TYPE duo DROP ATTRIBUTE IF EXISTS y; END LOOP; END $$""")
+    got = p.admin.ask("""DO $$ DECLARE a duo = '(1)'; BEGIN ALTER TYPE duo ALTER ATTRIBUTE x TYPE text;
+        CREATE TABLE k (v duo PRIMARY KEY); INSERT INTO k VALUES (a), ('(1)'); END $$""")
+    expect(got == "42804", got)
+    got = p.admin.ask("""CREATE TABLE s (x int, y int); CREATE FUNCTION g(a s DEFAULT '(1,2)') RETURNS s RETURN a;
+        ALTER TABLE s DROP x, ADD z int""")
+    expect(got == "2BP01", got)
 
 
 def a_stable_function_gets_a_usable_snapshot(p):

@@ -100,7 +100,6 @@ ALTER TYPE pair RENAME ATTRIBUTE a TO first
 INSERT INTO holder VALUES ('("(1,2)",3)', '{"(4,5)"}') RETURNING g, '(1,2)'::ordered
 SELECT pg_get_constraintdef(oid), pg_get_indexdef('holder_a'::regclass) FROM pg_constraint WHERE conrelid = 'holder'::regclass
 ALTER TYPE pair DROP ATTRIBUTE first
-UPDATE holder SET n.p.first = NULL, l[1].first = NULL
 ALTER TYPE pair DROP ATTRIBUTE first CASCADE
 SELECT *, to_regclass('holder_a'), '(0)'::ordered FROM holder
 -- Dependencies that cross tables.

@@ -106,7 +106,6 @@ COMMENT ON COLLATION deutsch IS 'x'
 DROP STATISTICS st2
 SELECT * FROM t WHERE id < 30
 SELECT (SELECT count(*) FROM t WHERE doc @> '{"a": 1}'), (SELECT count(*) FROM t WHERE tags && '{x}'), (SELECT count(*) FROM t WHERE v @@ 'zebra'), (SELECT count(*) FROM t WHERE word LIKE '%ebra%'), (SELECT count(*) FROM t WHERE name = 'ANN'), (SELECT count(*) FROM t WHERE word < 'b'), (SELECT count(*) FROM t WHERE m > 'sad' AND n = 1)
-UPDATE c SET p.m = NULL WHERE (p).m IS NOT NULL
 DROP TYPE feeling CASCADE
 DROP DOMAIN small CASCADE
 DROP COLLATION deutsch CASCADE

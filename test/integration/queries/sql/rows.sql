@@ -55,7 +55,6 @@ SELECT attname, atttypid::regtype::text FROM pg_attribute WHERE attrelid = (SELE
 ALTER TYPE amount ALTER ATTRIBUTE unit TYPE name
 ALTER DOMAIN positive ADD CHECK (VALUE < 2)
 DROP DOMAIN positive
-ALTER DOMAIN positive DROP NOT NULL; UPDATE stock SET a.n = NULL WHERE (a).n IS NOT NULL
 DROP DOMAIN positive CASCADE
 SELECT a::text FROM stock
 SELECT loose.name FROM loose

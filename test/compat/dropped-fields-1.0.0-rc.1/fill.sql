@@ -1,0 +1,26 @@
+-- Run with -v backup=file://$PWD/one/backup. Every value keeps the field y, which is dropped at the end.
+CREATE TYPE two AS (x int, y int);
+CREATE TYPE nest AS (twos two[]);
+CREATE DOMAIN kind AS two;
+CREATE TABLE shape (x int, y int);
+CREATE TABLE plain (id int PRIMARY KEY, v two, a two[], n nest, d kind, r shape, note text);
+INSERT INTO plain SELECT i, v, ARRAY[v], ROW(ARRAY[v]), v, (1, i)::shape FROM generate_series(1, 3) i, LATERAL (SELECT (1, i)::two AS v) s;
+ALTER TABLE plain ADD m two DEFAULT '(1,9)';
+ALTER TABLE plain ALTER m DROP DEFAULT;
+CREATE MATERIALIZED VIEW copied AS SELECT v FROM plain;
+CREATE TABLE indexed (id int PRIMARY KEY, v two);
+CREATE INDEX indexed_v ON indexed (v);
+INSERT INTO indexed SELECT id, v FROM plain;
+CREATE TABLE parent (v two PRIMARY KEY);
+CREATE TABLE child (id int PRIMARY KEY, v two REFERENCES parent);
+INSERT INTO parent VALUES ('(1,2)'), ('(2,2)');
+INSERT INTO child VALUES (1, '(1,2)');
+CREATE TABLE twins (v two PRIMARY KEY, id int);
+INSERT INTO twins SELECT v, id FROM plain;
+CREATE TABLE parted (v two) PARTITION BY LIST (v);
+CREATE TABLE parted_one PARTITION OF parted FOR VALUES IN ('(1,2)');
+CREATE TABLE parted_rest PARTITION OF parted DEFAULT;
+INSERT INTO parted SELECT v FROM plain;
+ALTER TYPE two DROP ATTRIBUTE y;
+ALTER TABLE shape DROP y;
+BACKUP DATABASE sherd TO :'backup';
