@@ -314,6 +314,7 @@ struct query {
     const Sherd__V1__TypeDesc **types; /* users' types that it names */
     const struct record_shape *shapes; /* those of the analyzer */
     struct row_collation *row_collations; /* of its vars: analyze/expr/row_collation.h */
+    struct literal_values *literal_values; /* analyze/expr/literal_values.h; or NULL */
     bool lacks_memory; /* noticed where no error can be returned; query_step() reports it */
 };
 

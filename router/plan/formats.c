@@ -1,9 +1,15 @@
 /* See formats.h. */
 #include "formats.h"
 
+#include "analyze/expr/literal_values.h"
+#include "base/scoped.h"
 #include "base/zone.h"
+#include "catalog/definition.h"
 #include "catalog/routine_uses.h"
+#include "catalog/row_ttl.h"
 #include "pnode.h"
+
+#include <xxhash.h>
 
 /* Of the copy's pointers, only the zone stays valid. */
 static struct type_io with_own_zone(struct arena *a, struct type_io io)
@@ -18,7 +24,7 @@ static struct type_io with_own_zone(struct arena *a, struct type_io io)
 
 void formats_begin(struct plan *p, struct kept_formats kept, struct type_io *io)
 {
-    p->text_io = with_own_zone(p->arena, kept.text != nullptr ? *kept.text : *io);
+    p->q->literal_values = literal_values_create(p->arena, kept.literals);
     p->fold_io = with_own_zone(p->arena, kept.folds != nullptr ? *kept.folds : *io);
     io->float_cut = p->fold_io.float_cut;
     io->is_bytea_escaped = p->fold_io.is_bytea_escaped;
@@ -47,11 +53,10 @@ static bool reads_times_alike(const struct plan *p, const struct type_io *then,
            (then->now_us == io->now_us || !p->reads_clock);
 }
 
-bool formats_read_alike(const struct plan *p, const struct type_io *io)
+const struct literal_values *formats_literals(const struct plan *p)
 {
-    p = with_constants(p);
-    return reads_times_alike(p, &p->text_io, io) &&
-           p->text_io.is_xml_document == io->is_xml_document;
+    const struct literal_values *v = with_constants(p)->q->literal_values;
+    return literal_values_are_empty(v) ? nullptr : v;
 }
 
 bool formats_fold_alike(const struct plan *p, const struct type_io *io)
@@ -67,7 +72,7 @@ struct kept_formats formats_to_keep(const struct plan *p, const struct type_io *
                                     bool keeps_folds)
 {
     p = with_constants(p);
-    return (struct kept_formats){.text = formats_read_alike(p, io) ? nullptr : &p->text_io,
+    return (struct kept_formats){.literals = formats_literals(p),
                                  .folds = !keeps_folds || formats_fold_alike(p, io) ? nullptr
                                                                                     : &p->fold_io};
 }
@@ -81,11 +86,66 @@ static bool has_row_security(const struct plan *p)
     return has;
 }
 
+static struct status *blank_literals(void *ctx, const struct definition *def)
+{
+    (void)ctx;
+    char *to = strchr(*def->sql, '\'');
+    bool is_inside = false;
+    for (const char *from = to; from != nullptr && *from != '\0'; from++) {
+        is_inside ^= *from == '\'';
+        if (!is_inside && *from != '\'') {
+            *to++ = *from;
+        }
+    }
+    if (to != nullptr) {
+        *to = '\0';
+    }
+    return nullptr;
+}
+
+/* A table also gets a new version when only a type of its columns changes. RENAME VALUE then rewrites the
+ * literals in its definitions. PostgreSQL counts neither as a change of the table. */
+static uint64_t hash_definition(const Sherd__V1__TableDesc *table, uint64_t seed)
+{
+    SCOPED_ARENA(a);
+    Sherd__V1__TableDesc *t = nullptr;
+    arena_set_account(a, nullptr);
+    if (table == nullptr || status_consume(pb_copy(table, a, (void **)&t)) ||
+        status_consume(definitions_each(&t->base, blank_literals, nullptr)) ||
+        status_consume(row_ttl_visit(&t->base, a, blank_literals, nullptr))) {
+        return seed + 1;
+    }
+    t->version = t->changed_at = t->readable_since = t->form_stamp = 0;
+    t->changing_job = t->readable_job = 0;
+    t->index_code = nullptr;
+    for (size_t i = 0; i < t->n_indexes; i++) {
+        t->indexes[i]->usable_from = 0;
+    }
+    struct slice bytes = pb_pack_in(t, a);
+    return XXH3_64bits_withSeed(bytes.data, bytes.len, seed);
+}
+
+/* It leaves out the tables that only foreign keys reach, and the partitions of a named table. */
+static uint64_t hash_named_tables(const struct plan *p, const struct catalog *c, uint64_t hash)
+{
+    bool has_parent = false;
+    for (int i = 0; i < p->q->ndeps - p->nkey_deps; i++) {
+        const Sherd__V1__TableDesc *t = p->q->deps[i];
+        if (t->parent_id == 0 || !has_parent) {
+            hash = hash_definition(catalog_table_by_id(c, t->id), hash);
+        }
+        has_parent |= t->partition_key != nullptr;
+    }
+    return hash;
+}
+
 bool formats_have_expired(const struct plan *p, const struct plan_env *env)
 {
     p = with_constants(p);
     bool is_same_role = authority_key(p->q->by) == authority_key(env->authority) &&
                         p->q->refuses_policies == env->refuses_policies;
     return !plan_has_path(p, env->search_path, env->search_path_count) ||
-           !plan_is_same(p, env->catalog) || (!is_same_role && has_row_security(p));
+           (!is_same_role && has_row_security(p)) ||
+           (!plan_is_same(p, env->catalog) &&
+            hash_named_tables(p, p->catalog, 0) != hash_named_tables(p, env->catalog, 0));
 }

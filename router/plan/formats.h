@@ -1,31 +1,33 @@
 /*
- * The time zone, the formats and the time that have gone into the constants of a plan.
+ * The constants of a plan, which later plans of the same prepared statement keep.
  *
- * PostgreSQL fixes constants at two moments, so a plan remembers two sets of settings.
+ * PostgreSQL fixes constants at two moments.
  *
- *   text    Analysis gives the literals of the statement's text their values, as at PREPARE or Parse.
- *   folds   Planning casts constants to text and reads the bodies of inlined functions. For a statement
- *           without parameters, that happens at its first run.
+ *   literals  Analysis gives the literals of the statement's text their values, as at PREPARE or Parse. A
+ *             plan remembers the values (analyze/expr/literal_values.h).
+ *   folds     Planning casts constants to text and reads the bodies of inlined functions. For a statement
+ *             without parameters, that happens at its first run. A plan remembers the settings.
  *
  * Here a statement is analyzed for each of its plans: for other values, statistics, roles or planner
- * settings. A later plan gets the same constants if plan_env.kept has the settings of the earlier one.
- * Everything else follows the session. Such a plan belongs to one statement, and is not cached.
+ * settings. A later plan gets the same constants through plan_env.kept. Everything else follows the
+ * session. It is cached only if the session would give it those constants anyway.
  */
 #ifndef ROUTER_PLAN_FORMATS_H
 #define ROUTER_PLAN_FORMATS_H
 
 #include "router/plan.h"
 
-/* Whether a session with `io` would give the literals of the plan's text the same values. */
-bool formats_read_alike(const struct plan *p, const struct type_io *io);
-/* The same for the constants that it has cast to text, and the literals of its inlined functions. */
+/* nullptr if no literal of the plan depends on the session, the time or the catalog. */
+const struct literal_values *formats_literals(const struct plan *p);
+/* Whether a session with `io` would cast its constants to the same text, and give the literals of its
+ * inlined functions the same values. */
 bool formats_fold_alike(const struct plan *p, const struct type_io *io);
 /* What a later plan needs for the same literals, and with keeps_folds for the same folded constants. It
- * points into the plan, and has only the settings that differ from `io`. */
+ * points into the plan. */
 struct kept_formats formats_to_keep(const struct plan *p, const struct type_io *io,
                                     bool keeps_folds);
-/* Whether PostgreSQL would analyze the statement again, and so read its literals again: something that it
- * names has changed, or the search path, or the role that its row security depends on. */
+/* Whether PostgreSQL would analyze the statement again, and so read its literals again: a table or view
+ * that it names has changed, or the search path, or the role that its row security depends on. */
 bool formats_have_expired(const struct plan *p, const struct plan_env *env);
 
 /* Notes the settings in a plan that is about to be made. `io` is the analysis's own copy of the session's

@@ -264,7 +264,7 @@ struct plan {
     uint64_t io_key;               /* type_io_key() of whom it was made for */
     int npath;                     /* and the search path */
     uint32_t *path;
-    struct type_io text_io, fold_io;        /* formats.h */
+    struct type_io fold_io;        /* formats.h */
     struct routine_uses *routines; /* catalog/routine_uses.h */
     const char *outline, *outline_refusal; /* router/plan_outline.h */
     bool follows_outline;

@@ -14,6 +14,8 @@
  */
 #include "session_internal.h"
 
+#include "analyze/expr/literal_values.h"
+#include "plan/formats.h"
 #include "router_internal.h"
 
 #include "analyze/rights.h"
@@ -158,8 +160,8 @@ static struct entry *find(struct plan_cache *c, uint64_t hash)
 static bool is_cacheable(const struct plan_env *env, struct slice sql)
 {
     return sql.len > 0 && sql.len <= TEXT_MAX && !env->avoids_plan_cache &&
-           env->kept.text == NULL && env->kept.folds == NULL &&
-           !catalog_is_overlay(catalog_revision(env->catalog));
+           env->kept.folds == NULL && !catalog_is_overlay(catalog_revision(env->catalog)) &&
+           literal_values_hold(env->kept.literals, env->io);
 }
 
 struct plan *plan_cache_get(struct plan_cache *c, const struct plan_env *env, struct slice sql,
@@ -173,7 +175,8 @@ struct plan *plan_cache_get(struct plan_cache *c, const struct plan_env *env, st
     if (e == NULL) {
         return NULL;
     }
-    if (!plan_is_reusable(e->plan, env->catalog) || !plan_stats_are_current(env->router, e->plan)) {
+    if (!plan_is_reusable(e->plan, env->catalog) || !plan_stats_are_current(env->router, e->plan) ||
+        !literal_values_late_hold(formats_literals(e->plan), env->io)) {
         entry_remove(c, e);
         return NULL;
     }

@@ -4,6 +4,7 @@
  * the same then, since the client has been told. Its constants keep their values in later plans, until
  * PostgreSQL would read them again (plan/formats.h).
  */
+#include "analyze/expr/literal_values.h"
 #include "current_names.h"
 #include "session_internal.h"
 #include "settings/backslash_quote.h"
@@ -89,8 +90,9 @@ int prepared_columns(const struct prepared *p, const struct plan_column **out)
 bool prepared_means_the_same(const struct session *s, const struct prepared *p)
 {
     return p->fetched == NULL && p->query == NULL && p->stub == NULL &&
-           (p->plan == NULL || (!plan_reads_clock(p->plan) && formats_read_alike(p->plan, &s->io) &&
-                                formats_fold_alike(p->plan, &s->io)));
+           (p->plan == NULL ||
+            (!plan_reads_clock(p->plan) && literal_values_hold(formats_literals(p->plan), &s->io) &&
+             formats_fold_alike(p->plan, &s->io)));
 }
 
 /* PostgreSQL folds constants when it first runs a query, and keeps the result. It has no plan for a CALL. */
@@ -109,8 +111,9 @@ struct kept_formats prepared_formats(struct session *s, const struct prepared *p
     struct catalog *c SCOPED(scoped_catalog_end) = session_catalog(s);
     struct plan_env env;
     session_env(s, c, &env);
-    return formats_have_expired(earlier, &env) ? (struct kept_formats){}
-                                               : formats_to_keep(earlier, env.io, keeps_folds(p));
+    return formats_have_expired(earlier, &env)
+               ? (struct kept_formats){}
+               : formats_to_keep(earlier, env.io, keeps_folds(p) && plan_is_same(earlier, c));
 }
 
 struct plan_request prepared_request(struct session *s, struct prepared *p)
@@ -152,6 +155,7 @@ static bool has_valid_plan(struct session *s, struct prepared *p, uint64_t *out_
                     plan_has_path(p->plan, env.search_path, env.search_path_count) &&
                     plan_is_reusable(p->plan, c) && plan_stats_are_current(s->router, p->plan) &&
                     plan_is_for(p->plan, env.io) &&
+                    literal_values_late_hold(formats_literals(p->plan), env.io) &&
                     (keeps_folds(p) || formats_fold_alike(p->plan, env.io)) &&
                     !env.avoids_plan_cache;
     *out_revision = catalog_revision(c);
@@ -547,7 +551,7 @@ static struct status *create_from_prepared(struct fiber *f, struct session *s, s
     struct query_source source = {q->is_inner ? n->prepare_stmt->query : n, q->nparams,
                                   q->param_types, params, prepared_formats(s, q)};
     source.kept.folds = q->nparams == 0 ? source.kept.folds : NULL;
-    struct plan *owner = plan_ref(q->plan); /* of those formats */
+    struct plan *owner = plan_ref(q->plan); /* of those constants */
     struct status *st = execute_ddl_with(f, s, p, i, &source, sink);
     plan_unref(owner);
     parsed_free(text);

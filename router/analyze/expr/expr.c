@@ -21,7 +21,7 @@
 #include "collate.h"
 #include "comparison.h"
 #include "extension_call.h"
-#include "literal_formats.h"
+#include "literal_values.h"
 #include "parameters.h"
 #include "record.h"
 #include "row_address.h"
@@ -163,13 +163,11 @@ struct status *coerce(struct analyzer *z, struct expr *e, type_oid to, int32_t t
     int location = e->location;
     e = cc == CAST_EXPLICIT && e->nargs > 0 ? ctid_guard_cast(z, e, to) : e;
     const struct type_io *io = literal_io(z, to);
-    if (e->kind == EXPR_CONST && e->type == TYPE_UNKNOWN) {
-        bool is_fixed = is_default_style_interval(to, typmod) && is_stored_text(z->env);
-        io = is_fixed ? NULL : literal_formats(z, to, io);
-    }
+    bool is_literal = e->kind == EXPR_CONST && e->type == TYPE_UNKNOWN && !e->value.is_null;
     TRY(at(z,
-           z->implies_calls ? expr_cast(z->a, io, e, to, typmod, cc, out)
-                            : execute_cast(z->env, z->a, io, e, to, typmod, cc, out),
+           is_literal         ? literal_cast(z, io, e, to, typmod, cc, out)
+           : z->implies_calls ? expr_cast(z->a, io, e, to, typmod, cc, out)
+                              : execute_cast(z->env, z->a, io, e, to, typmod, cc, out),
            location));
     if (*out != e) {
         (*out)->is_implied |= z->implies_calls && (*out)->nargs > 0 && (*out)->args[0] == e;

@@ -101,10 +101,11 @@ struct lookups {
     bool has_refreshed, has_waited; /* session_catch_up() does each only once. */
 };
 
-/* The settings under which an earlier plan of a statement got its constants (plan/formats.h). Where one
- * is NULL, those of the session hold. */
+/* What a plan takes over from an earlier plan of its statement (plan/formats.h). Where a member is NULL,
+ * the session's settings and catalog hold. */
 struct kept_formats {
-    const struct type_io *text, *folds;
+    const struct literal_values *literals;
+    const struct type_io *folds;
 };
 
 struct plan_env {

@@ -147,6 +147,29 @@ def functions_follow_their_session(p):
     return seen
 
 
+NAMED = """CREATE TYPE mood AS ENUM ('a', 'b'); CREATE TYPE pair AS (m mood, n int); CREATE TABLE moods (id int, m mood);
+    INSERT INTO moods VALUES (1, 'a'), (2, 'b'); CREATE TYPE named AS (); GRANT ALL ON moods TO PUBLIC;
+    DROP ROLE IF EXISTS prepared_old, prepared_new; CREATE ROLE prepared_old"""
+NAMES = """SELECT concat_ws(' ', id, 'a'::mood, '{a,b}'::mood[], '(a,1)'::pair, 'prepared_old'::regrole, '{prepared_old}'::regrole[],
+    'named'::regtype) FROM moods WHERE m = 'a'"""
+RENAMES = ("ALTER TYPE mood RENAME VALUE 'a' TO 'z'; ALTER ROLE prepared_old RENAME TO prepared_new; ALTER TYPE named RENAME TO renamed",
+           "ALTER TYPE mood RENAME VALUE 'b' TO 'a'; CREATE ROLE prepared_old; CREATE TYPE named AS ()")
+
+
+def names_keep_their_meaning(p):
+    p.admin.rows(NAMED)
+    p.app.rows(f"PREPARE plain AS {NAMES}; PREPARE keyed AS {NAMES} AND id > $1")
+    exchange(p.app, parse("parsed", NAMES), parse("insert", "INSERT INTO moods VALUES ($1, 'a')"))
+    seen = []
+    for change in *RENAMES, "ALTER TYPE mood ADD VALUE 'c'", "ALTER TABLE moods ADD note text":
+        p.admin.rows(change)
+        for step in "SET plan_cache_mode = force_custom_plan", "RESET plan_cache_mode":
+            p.app.rows(step)
+            seen += [p.app.ask("EXECUTE plain"), p.app.ask("EXECUTE keyed(0)"), exchange(p.app, *run("parsed")), p.app.ask(NAMES),
+                     exchange(p.app, *run("insert", 3), *run("insert", 4)), p.app.ask("DELETE FROM moods WHERE id > 2 RETURNING m")]
+    return seen
+
+
 # ---- locks ----
 
 def kinds(session):
@@ -275,7 +298,8 @@ def no_write_follows_an_admitted_parse(p):
 
 def main():
     constants = [constants_outlast_new_plans, sessions_keep_their_own_constants, constants_are_read_again_with_the_names,
-                 now_is_the_time_of_prepare, other_statements_keep_their_constants, functions_follow_their_session]
+                 now_is_the_time_of_prepare, other_statements_keep_their_constants, functions_follow_their_session,
+                 names_keep_their_meaning]
     beside = [*constants, describe_locks_what_gives_rows, describe_waits_for_the_new_schema, describe_can_be_interrupted,
               parse_locks_what_writes, a_pipeline_waits_for_a_rewrite]
     alone = [constants_outlast_new_statistics, a_rewrite_waits_for_an_admitted_parse, no_write_follows_an_admitted_parse]
