@@ -33,6 +33,7 @@
 #include "client_impl.h"
 #include "descriptors.h"
 #include "keys.h"
+#include "metadata/catalog_reads.h"
 #include "metadata/extensions.h"
 #include "metadata/key_kinds.h"
 #include "metadata/large_catalog.h"
@@ -323,6 +324,7 @@ void catalog_unref(struct catalog *c)
         drop_working_copy(c);
         drop_deferred(c);
         retired_release(c);
+        catalog_reads_release(c);
         omap_deinit(&c->map);
         omap_deinit(&c->changed);
         mem_free(c);
@@ -337,7 +339,8 @@ static void unref_aside(void *catalog)
 void catalog_release(struct fiber *f, struct catalog *c)
 {
     if (c->refs == 1 && c->map.count >= FREE_ASIDE_KEYS) {
-        drop_working_copy(c); /* These two belong to the loop. */
+        drop_working_copy(c); /* These belong to the loop. */
+        catalog_reads_release(c);
         drop_deferred(c);
         turn_on_thread(f, unref_aside, c);
     } else {
@@ -757,7 +760,7 @@ static bool search_hit(void *ctx, struct omap_entry *e)
 {
     const struct search *s = ctx;
     struct slice key = omap_entry_value(e);
-    const void *desc = by_key(s->c, key);
+    const void *desc = catalog_hit_entry(s->c, key)->object;
     if (s->any_fn != NULL) {
         return s->any_fn(s->ctx, key, desc);
     }
@@ -1012,13 +1015,13 @@ struct routine_search {
 static bool routine_hit(void *ctx, struct omap_entry *e)
 {
     const struct routine_search *s = ctx;
-    return s->each.fn(s->each.ctx, by_key(s->c, omap_entry_value(e)));
+    return s->each.fn(s->each.ctx, catalog_hit_entry(s->c, omap_entry_value(e))->object);
 }
 
 void catalog_each_routine_named(const struct catalog *c, uint32_t database_id, const char *name,
                                 bool (*fn)(void *ctx, const Sherd__V1__RoutineDesc *d), void *ctx)
 {
-    if (c->routines_stamp == 0) {
+    if (c->routines_stamp == 0 && c->reads == NULL) {
         return;
     }
     struct buf prefix = {0};
@@ -1088,6 +1091,9 @@ struct catalog *catalog_overlay(const struct catalog *base)
     static _Atomic uint64_t counter; /* unique in the process, that is all it is for */
     struct catalog *c = catalog_derive(base);
     c->revision = CATALOG_OVERLAY_BIT | ++counter;
+    if (base->reads != NULL) {
+        catalog_reads_continue(c, base, base->base);
+    }
     return c;
 }
 

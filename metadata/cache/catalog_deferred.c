@@ -53,6 +53,14 @@ static void load_matching(const struct catalog *c, struct slice lookup_key)
 
 struct omap_entry *catalog_entry(const struct catalog *c, struct slice key)
 {
+    if (c->reads != NULL) {
+        catalog_reads_note(c, key, false);
+    }
+    return catalog_hit_entry(c, key);
+}
+
+struct omap_entry *catalog_hit_entry(const struct catalog *c, struct slice key)
+{
     if (c->deferred != NULL) {
         load_matching(c, key);
     }
@@ -74,6 +82,9 @@ static bool needs_all(const struct catalog *c, struct slice prefix)
 void catalog_scan(const struct catalog *c, struct slice prefix,
                   bool (*fn)(void *ctx, struct omap_entry *e), void *ctx)
 {
+    if (c->reads != NULL) {
+        catalog_reads_note(c, prefix, true);
+    }
     if (c->deferred == NULL) {
         omap_scan_prefix(&c->map, prefix, fn, ctx);
         return;

@@ -42,6 +42,8 @@ struct catalog {
     struct catalog *working; /* the present result of catalog_working_copy(), or NULL */
     size_t working_keys;     /* its size at the previous call */
     size_t working_step;     /* the most that it has grown between two calls */
+    struct catalog_reads *reads; /* metadata/catalog_reads.h; or NULL */
+    struct catalog *base;        /* with `reads`: the committed catalog under this overlay */
 };
 
 static inline void name_key(struct buf *out, enum name_kind kind, uint32_t scope, struct slice name)
@@ -73,8 +75,14 @@ void catalog_put_take(struct catalog *c, struct omap_entry *e);
 /* Raises `newest_index`. */
 void catalog_note_indexes(struct catalog *c, const struct omap_entry *e);
 
+/* For a catalog that has `reads`. With `is_search` the key is a prefix. */
+void catalog_reads_note(const struct catalog *c, struct slice key, bool is_search);
+void catalog_reads_release(struct catalog *c);
+
 /* As omap_get() and omap_scan_prefix(), after loading the deferred descriptors that could match. */
 struct omap_entry *catalog_entry(const struct catalog *c, struct slice key);
+/* The same for what a search has found, which is no read of its own. */
+struct omap_entry *catalog_hit_entry(const struct catalog *c, struct slice key);
 void catalog_scan(const struct catalog *c, struct slice prefix,
                   bool (*fn)(void *ctx, struct omap_entry *e), void *ctx);
 

@@ -2,6 +2,7 @@
 #include "mentions.h"
 
 #include "base/scoped.h"
+#include "metadata/catalog_reads.h"
 #include "sql/extension.h"
 
 #include <stdlib.h>
@@ -102,6 +103,16 @@ static struct mentioners search_end(struct mention_search *s)
     return s->found;
 }
 
+/* Adds the users of the types among the hits from `first` on, and of the types among those users. */
+static void add_type_users(const struct catalog *c, struct mention_search *s, int first)
+{
+    for (int i = first; i < s->found.n; i++) {
+        if (may_hold_values(&s->found.v[i])) {
+            catalog_search_mentions(c, s->found.v[i].id, add_hit, s);
+        }
+    }
+}
+
 struct mentioners mentioners_of(const struct catalog *c, struct arena *a, const uint32_t *ids,
                                 int n, bool through_types)
 {
@@ -115,11 +126,15 @@ struct mentioners mentioners_of(const struct catalog *c, struct arena *a, const 
             }
         }
     }
+    if (through_types) {
+        add_type_users(c, &s, 0);
+    }
+    int related = s.found.n;
     catalog_search_mentions(c, CATALOG_MENTIONS_BY_NAME, add_hit, &s);
-    for (int i = 0; through_types && i < s.found.n; i++) {
-        if (may_hold_values(&s.found.v[i])) {
-            catalog_search_mentions(c, s.found.v[i].id, add_hit, &s);
-        }
+    if (through_types) { /* Most of these are unrelated, so a change of them is no conflict. */
+        bool was_recording = catalog_reads_record(c, false);
+        add_type_users(c, &s, related);
+        (void)catalog_reads_record(c, was_recording);
     }
     return search_end(&s);
 }

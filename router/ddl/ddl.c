@@ -17,6 +17,7 @@
 #include "ddl/type/row_type.h"
 #include "extension_guard.h"
 #include "schema/object_ids.h"
+#include "schema/read_set.h"
 #include "schema/references.h"
 #include "schema/role_uses.h"
 
@@ -266,6 +267,7 @@ struct status *ddl_commit(struct ddl *d)
     st = st != NULL ? st : references_commit(d->f, d->router, &d->change, d->catalog, d->schema);
     ddl_change_init(d);
     TRY(st);
+    read_set_leave(d->schema);
     ddl_refresh_catalog(d);
     return NULL;
 }

@@ -17,6 +17,7 @@
 #include "metadata/large_catalog.h"
 #include "metadata/site.h"
 #include "metadata/table_ids.h"
+#include "read_set.h"
 #include "schema_txn_impl.h"
 
 #include "sherd/v1/subscription.pb-c.h"
@@ -587,6 +588,20 @@ static struct status *check_in_cache(struct reference_check *x, struct router *r
     return x->error;
 }
 
+/* For the leader, a read needs its id and a write removes it. Nothing that came before can refuse a write. */
+static struct status *check_reads(struct reference_check *x, struct router *r,
+                                  const struct schema_txn *s)
+{
+    struct read_conditions reads = {};
+    struct status *st = read_set_check(x->f, r, s, &x->change, x->more != NULL, &reads);
+    x->has_conflict |= !reads.holds;
+    add_condition(&x->change, ID_NEEDED, reads.revision, &reads.read_ids);
+    add_condition(&x->change, ID_REMOVED, UINT64_MAX, &reads.written_ids);
+    buf_deinit(&reads.read_ids);
+    buf_deinit(&reads.written_ids);
+    return st;
+}
+
 struct status *references_txn(struct fiber *f, struct router *r, const struct change *c,
                               struct paged_list *more, uint64_t since, const struct schema_txn *s,
                               bool *out_is_done, uint64_t *out_revision)
@@ -602,6 +617,7 @@ struct status *references_txn(struct fiber *f, struct router *r, const struct ch
         x.change.a = a;
         x.constants = s != NULL ? s->constants : NULL;
         TRY(check_in_cache(&x, r));
+        TRY(check_reads(&x, r, s));
         if (!x.has_conflict) {
             struct status *st =
                 meta_txn_paged(f, r->meta, &x.change.txn, more, out_is_done, out_revision);

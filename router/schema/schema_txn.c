@@ -12,6 +12,7 @@
 #include "early_placement.h"
 #include "logging.h"
 #include "outside_effect.h"
+#include "read_set.h"
 #include "role_uses.h"
 #include "router_internal.h"
 #include "schema_job.h"
@@ -29,6 +30,7 @@
 #include "base/mem.h"
 #include "base/scoped.h"
 #include "base/turn.h"
+#include "metadata/catalog_reads.h"
 #include "metadata/jobs.h"
 #include "metadata/overlay_locks.h"
 #include "metadata/table_ids.h"
@@ -218,7 +220,8 @@ struct catalog *schema_catalog(struct schema_txn *s)
     if (starts_anew || is_new_base || s->overlay_ops != s->nops) {
         /* Others may hold the old one: a new one comes in its place. */
         struct catalog *next = catalog_overlay(starts_anew ? now : s->overlay);
-        catalog_unref(s->overlay);
+        struct catalog *previous = s->overlay;
+        bool was_recording = previous != NULL && catalog_reads_record(previous, false);
         s->overlay = next;
         if (is_new_base && !starts_anew && !catalog_overlay_rebase(next, now, is_logged, s)) {
             catalog_unref(next);
@@ -231,17 +234,13 @@ struct catalog *schema_catalog(struct schema_txn *s)
             overlay_locks(s, now);
         }
         overlay_built(s, is_new_base || starts_anew ? 0 : s->overlay_built);
+        catalog_reads_continue(s->overlay, previous, now);
+        (void)catalog_reads_record(s->overlay, was_recording);
+        catalog_unref(previous);
     }
     catalog_unref(s->base);
     s->base = now;
     return catalog_ref(s->overlay);
-}
-
-static struct status *lost_to_other_session(void)
-{
-    return status_hint(status_new(CONFLICT, "could not serialize access: the schema was changed by "
-                                            "another session"),
-                       "The transaction might succeed if retried.");
 }
 
 struct status *schema_check_rights(struct schema_txn *s)
@@ -251,7 +250,7 @@ struct status *schema_check_rights(struct schema_txn *s)
         const struct schema_op *op = &s->ops[i];
         if (op->kind == SCHEMA_COMPARE && holds_rights(op->key) && log_has(s, op->key) &&
             op->revision != catalog_mod_revision(s->base, op->key)) {
-            return lost_to_other_session();
+            return read_set_conflict(s);
         }
     }
     s->may_hide_change = false;
@@ -357,6 +356,7 @@ void schema_rollback_to(struct schema_txn *s, int mark)
 {
     ASSERT(mark <= s->nops);
     role_uses_rollback_to(s, mark);
+    read_set_rollback_to(s, mark);
     while (mark < s->nops) {
         const struct schema_op *op = &s->ops[--s->nops];
         if (op->logged != NULL) {
@@ -985,7 +985,7 @@ static struct status *decide(struct fiber *f, void *ctx, uint32_t attempt, uint6
         return s->has_cleanup && !lacks_space(st) ? learn_outcome(f, s, st) : st;
     }
     if (!is_done) {
-        return lost_to_other_session();
+        return read_set_conflict(s);
     }
     s->has_decided = true;
     crash_at(CRASH_SCHEMA_COMMITTED);

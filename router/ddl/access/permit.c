@@ -10,6 +10,7 @@
 #include "handles.h"
 
 #include "analyze/schema_changes.h"
+#include "catalog/search_path.h"
 #include "ddl/binding.h"
 #include "ddl/index/index_routines.h"
 #include "ddl/index/key_names.h"
@@ -20,6 +21,7 @@
 #include "metadata/key_kinds.h"
 #include "schema/catalog_lease.h"
 #include "schema/read_only.h"
+#include "schema/read_set.h"
 
 #define N(x) PG_QUERY__NODE__NODE_##x
 #define O(x) PG_QUERY__OBJECT_TYPE__OBJECT_##x
@@ -600,6 +602,19 @@ static struct status *confirm_outcome(struct ddl *d, const PgQuery__Node *n, str
     return schema_wait_for_job(d->f, d->schema, job);
 }
 
+/* The search path was resolved before the statement began, but is one of its reads. */
+static struct read_scope begin_reads(struct ddl *d)
+{
+    const struct plan_env *env = &d->x->env;
+    struct read_scope scope = read_set_begin(d->schema);
+    if (scope.schema != NULL && env->session != NULL) {
+        (void)search_path_resolve(env_user(env), arena_strndup(d->a, env->user.data, env->user.len),
+                                  env->temp_schema,
+                                  env->hooks->setting(env->session, "search_path"));
+    }
+    return scope;
+}
+
 struct status *ddl_run_permitted(struct ddl *d, const PgQuery__Node *n)
 {
     SCOPED_CATALOG(committed, d->router);
@@ -613,8 +628,10 @@ struct status *ddl_run_permitted(struct ddl *d, const PgQuery__Node *n)
                          .by = d->x->env.authority,
                          .handles = outer != NULL ? outer->handles : handles_create(d->a)};
     d->permit = &own;
+    struct read_scope reads = begin_reads(d);
     struct status *st = ddl_is_super(d) ? NULL : permit_statement(d, n);
     st = st != NULL ? st : confirm_outcome(d, n, run_with_owners_code(d, n));
+    st = read_set_end(d->f, reads, st);
     st = st != NULL || has_committed(d, n, mark) ? st : permit_again(d);
     d->permit = outer;
     TRY(st);

@@ -94,13 +94,6 @@ static bool is_taken(struct ddl *d, uint32_t schema, const char *name)
            catalog_table(d->catalog, schema, slice_str(name)) != NULL;
 }
 
-/* NULL unless another transaction can create objects in the schema. */
-static const Sherd__V1__SchemaDesc *shared_schema(const struct ddl *d, uint32_t id)
-{
-    const Sherd__V1__SchemaDesc *s = catalog_schema_by_id(d->catalog, id);
-    return s != NULL && s->temp_node == 0 ? s : NULL;
-}
-
 struct status *type_refuse_taken(struct ddl *d, uint32_t schema, const char *table)
 {
     const Sherd__V1__TypeDesc *t = catalog_type(d->catalog, schema, slice_str(table));
@@ -112,14 +105,6 @@ struct status *type_refuse_taken(struct ddl *d, uint32_t schema, const char *tab
                            "A relation has an associated type of the same name, so you must use "
                            "a name that doesn't conflict with any existing type.");
     }
-    const Sherd__V1__SchemaDesc *shared = shared_schema(d, schema);
-    if (shared != NULL) {
-        Sherd__V1__TypeDesc namesake = SHERD__V1__TYPE_DESC__INIT;
-        namesake.database_id = shared->database_id;
-        namesake.schema_id = schema;
-        namesake.name = arena_strdup(d->a, table);
-        ddl_must_not_exist(d, type_name_key(d, &namesake));
-    }
     return NULL;
 }
 
@@ -129,9 +114,6 @@ static void put_name(struct ddl *d, const Sherd__V1__TypeDesc *t)
     struct buf id = {0};
     buf_put_u32(&id, t->id);
     ddl_must_not_exist(d, key);
-    if (shared_schema(d, t->schema_id) != NULL && !relation_exists(d, t->schema_id, t->name)) {
-        ddl_must_not_exist(d, key_rel_name(d, t->database_id, t->schema_id, t->name));
-    }
     ddl_put_bytes(d, key, arena_copy(d->a, buf_slice(&id)));
     buf_deinit(&id);
 }

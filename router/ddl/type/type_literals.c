@@ -129,13 +129,9 @@ struct status *type_respell(struct ddl *d, const Sherd__V1__TypeDesc *fresh)
     for (int i = 0; i < n && fresh->n_labels > 0; i++) {
         table_set_add(&users, d->a, tables[i]);
     }
-    type_forget_uses(d, fresh->id); /* A definition that is added meanwhile would be missed. */
     for (int i = 0; i < all.n; i++) {
         const struct catalog_hit *hit = &all.v[i];
         const Sherd__V1__TypeDesc *type = hit_type(hit);
-        if (type != NULL && type->id != fresh->id) {
-            type_forget_uses(d, type->id);
-        }
         if (hit->database_id == fresh->database_id && hit_sequence(hit) == NULL &&
             (type == NULL || type->has_default || type->n_checks > 0)) {
             TRY(in_descriptor(&r, hit->desc, table_set_has(&users, hit->id)));

@@ -285,13 +285,16 @@ def a_stable_function_gets_a_usable_snapshot(p):
 
 
 def overlapping_migrations_do_not_miss_each_other(p):
-    """Together they would leave a schema that does not load."""
+    """Together they would leave a schema that does not load, or that the later one has not seen."""
     for first, second in (("CREATE VIEW n AS SELECT 'a'::label::text", "ALTER TYPE label RENAME VALUE 'a' TO 'z'"),
                           ("CREATE TABLE n AS SELECT (-1)::amount", "ALTER DOMAIN amount ADD CHECK (VALUE > 0)"),
+                          ("ALTER DOMAIN amount SET NOT NULL", "CREATE TABLE n (l line_item)"),
+                          ("CREATE TABLE n ()", "DROP TABLE IF EXISTS n; CREATE TABLE m ()"),
+                          ("CREATE TABLE n ()", "GRANT SELECT ON ALL TABLES IN SCHEMA public TO PUBLIC"),
                           ("CREATE TABLE n ()", "CREATE TYPE n AS ENUM ()"), ("CREATE DOMAIN n AS int", "CREATE VIEW n AS SELECT 1"),
                           ("CREATE DOMAIN n AS int", "ALTER TABLE u RENAME TO n")):
         p.admin.rows("""DROP SCHEMA public CASCADE; CREATE SCHEMA public; CREATE TYPE label AS ENUM ('a'); CREATE DOMAIN amount AS int;
-            CREATE TABLE u (a int)""")
+            CREATE TYPE line_item AS (a amount); CREATE TABLE u (a int)""")
         p.admin.rows("BEGIN; " + first)
         p.app.rows("BEGIN; " + second)
         p.admin.rows("COMMIT")
