@@ -69,7 +69,8 @@ class Versions(unittest.TestCase):
         """Benchmarks compare no answers, nor do the tests in which PostgreSQL is a client, a source or a subscriber."""
         partners = {"test_row_addresses.py", "test_slow_disk.py", "test_postgres_subscribers.py", "test_migrate.py", "test_migrate_load.py",
                     "test_migrate_changes.py", "migrations.py", "test_disk_faults.py", "test_long_steps.py", "test_standby_roles.py",
-                    "test_spatial_catalog.py", "test_sdk.py", "test_sdk_calls.py", "test_sdk_stream.py", "test_migrations_beside.py"}
+                    "test_spatial_catalog.py", "test_sdk.py", "test_sdk_calls.py", "test_sdk_stream.py", "test_migrations_beside.py",
+                    "test_migrations_overlap.py"}
         uses = re.compile(r"report_difference|expect_as_postgres|expect_same|schema\.compare|run\.Runner")
         texts = {path: path.read_text() for path in TESTS.rglob("*.py") if path.parent.name != "bench" and path.name not in partners}
         starts = re.compile(r"(?<!class )\bPostgres\(")
