@@ -107,6 +107,12 @@ void catalog_reads_forget(const struct catalog *overlay, int mark)
     forget_above(overlay->reads, mark);
 }
 
+const struct catalog *catalog_reads_first_base(const struct catalog *overlay)
+{
+    const struct catalog_read *oldest = overlay->reads->by_key;
+    return oldest != NULL ? oldest->base : overlay->base;
+}
+
 const char *catalog_reads_culprit(const struct catalog *overlay)
 {
     return overlay->reads->culprit;
@@ -132,6 +138,12 @@ static bool is_one_object(uint32_t id)
     return id >= CATALOG_FIRST_ID ||
            (id != CATALOG_MENTIONS_BY_NAME && id != CATALOG_MENTIONS_INDEX_CLASS &&
             extension_of(id) == EXTENSION_NONE);
+}
+
+static bool is_mention_by_name(struct slice key)
+{
+    return is_term(key) && key.data[1] == NAME_MENTION &&
+           get_u32(key.data + 2) == CATALOG_MENTIONS_BY_NAME;
 }
 
 static bool is_counted_term(struct slice key)
@@ -169,8 +181,7 @@ void catalog_reads_note(const struct catalog *c, struct slice key, bool is_searc
     if (!reads->is_recording) {
         return;
     }
-    reads->skips_ids |= is_term(key) && key.data[1] == NAME_MENTION &&
-                        get_u32(key.data + 2) == CATALOG_MENTIONS_BY_NAME;
+    reads->skips_ids |= is_mention_by_name(key);
     bool counts = is_term(key) ? is_counted_term(key)
                                : !is_search && is_counted_descriptor(key) &&
                                      (!reads->skips_ids || meta_key_has(key, META_PREFIX_ACCESS));
@@ -379,7 +390,9 @@ static void put_term_ids(struct catalog *c, struct slice term, struct slice meta
 {
     (void)meta_key;
     struct buf *out = CONTAINER_OF(c, struct term_ids, unused)->out;
-    if (is_counted_term(term)) {
+    if (is_mention_by_name(term)) {
+        catalog_write_ids_of_all(out);
+    } else if (is_counted_term(term)) {
         struct slice name = term_without_key(term);
         put_id(out, name);
         if (name.len > TERM_HEAD) {

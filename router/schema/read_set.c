@@ -10,6 +10,7 @@
 #include "metadata/catalog_reads.h"
 #include "metadata/key_kinds.h"
 #include "metadata/table_ids.h"
+#include "name_users.h"
 #include "schema_txn_impl.h"
 #include "txn/txn_uses.h"
 
@@ -242,6 +243,10 @@ struct status *read_set_check(struct fiber *f, struct router *r, const struct sc
         list_writes(now, &c->txn, &out->written_ids);
     }
     if (!has_reads) {
+        return NULL;
+    }
+    if (name_users_are_missed(now, s, c)) {
+        out->holds = false;
         return NULL;
     }
     catalog_reads_ids(s->overlay, &out->read_ids);

@@ -31,6 +31,9 @@ void catalog_reads_close(const struct catalog *overlay, int mark);
 /* Forgets the open reads, and those with a higher mark. */
 void catalog_reads_forget(const struct catalog *overlay, int mark);
 
+/* The committed catalog of the oldest read, or else the one under the overlay. */
+const struct catalog *catalog_reads_first_base(const struct catalog *overlay);
+
 enum read_verdict {
     READ_HOLDS,
     READ_IS_SETTLED, /* It holds, and need not be checked again. */
@@ -62,7 +65,7 @@ void catalog_reads_ids(const struct catalog *overlay, struct buf *out);
 /* For replacing the key of `now` by `value`, or deleting it if that is NULL. */
 void catalog_write_ids(const struct catalog *now, struct slice key, const struct slice *value,
                        struct buf *out);
-/* For a change that is too large to list. */
+/* For a change that is too large to list. A descriptor with CATALOG_MENTIONS_BY_NAME has this id too. */
 void catalog_write_ids_of_all(struct buf *out);
 
 #endif

@@ -18,6 +18,7 @@ OBJECTS = {
     "sq": "CREATE SEQUENCE sq",
     "im": "CREATE FUNCTION im(int) RETURNS int IMMUTABLE RETURN $1 + 1",
     "io": "CREATE FUNCTION io(int) RETURNS int IMMUTABLE RETURN im($1) * 2",
+    "ip": "CREATE FUNCTION ip(int2) RETURNS int IMMUTABLE LANGUAGE sql AS 'SELECT im($1)'",
     "tg": "CREATE FUNCTION tg() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN new; END'",
     "t": "CREATE TABLE t (id int PRIMARY KEY, a int, b int); INSERT INTO t VALUES (1, 1, 1), (2, 2, 2)",
     "u": "CREATE TABLE u (id int PRIMARY KEY, a int NOT NULL, b int); INSERT INTO u VALUES (11, -1, NULL), (12, -2, NULL)",
@@ -121,6 +122,7 @@ DROP FUNCTION tg CASCADE
 DROP FUNCTION IF EXISTS n(int); CREATE TABLE n2 ()
 CREATE INDEX ix ON t (im(a))
 CREATE INDEX ix ON u (io(a))
+CREATE INDEX ix ON t (ip(a::int2))
 CREATE VIEW n AS SELECT im(1::int2) AS k
 ALTER TABLE t ADD CHECK (im(a) < 50), ALTER b SET DEFAULT im(1)
 ALTER TABLE t ADD g int GENERATED ALWAYS AS (im(a)) STORED
@@ -278,7 +280,8 @@ OWN = "IN (SELECT oid FROM pg_namespace WHERE nspname !~ '^(pg_|information_sche
 RELATIONS = f"SELECT oid::regclass FROM pg_class WHERE relkind IN ('r', 'm', 'v') AND relnamespace {OWN}"
 # The rows of these, and those of all relations, are the state of a database. ROLES stands for a pattern of names.
 DESCRIPTIONS = [
-    f"SELECT nspname, nspowner::regrole, nspacl, obj_description(oid, 'pg_namespace') FROM pg_namespace WHERE oid {OWN} AND nspname <> 'public'",
+    f"""SELECT nspname, nspowner::regrole, nspacl, obj_description(oid, 'pg_namespace')
+        FROM pg_namespace WHERE oid {OWN} AND nspname <> 'public' """,
     f"""SELECT oid::regclass, relkind, relowner::regrole, relacl, relpersistence, relrowsecurity, reloftype::regtype,
         pg_get_expr(relpartbound, oid), obj_description(oid, 'pg_class'),
         CASE WHEN relkind IN ('v', 'm') THEN pg_get_viewdef(oid) WHEN relkind IN ('i', 'I') THEN pg_get_indexdef(oid) END
@@ -291,7 +294,8 @@ DESCRIPTIONS = [
     f"""SELECT oid::regtype, typtype, typowner::regrole, typacl, typnotnull, typbasetype::regtype, pg_get_expr(typdefaultbin, 0),
         obj_description(oid, 'pg_type'), ARRAY(SELECT enumlabel FROM pg_enum WHERE enumtypid = t.oid ORDER BY enumsortorder)
         FROM pg_type t WHERE typnamespace {OWN} AND typtype <> 'b'""",
-    f"""SELECT oid::regprocedure, proowner::regrole, proacl, obj_description(oid, 'pg_proc'), CASE prokind WHEN 'f' THEN pg_get_functiondef(oid) END
+    f"""SELECT oid::regprocedure, proowner::regrole, proacl, obj_description(oid, 'pg_proc'),
+        CASE prokind WHEN 'f' THEN pg_get_functiondef(oid) END
         FROM pg_proc WHERE pronamespace {OWN} AND (prolang <> 12 OR prokind = 'a')""",
     "SELECT inhrelid::regclass, inhparent::regclass FROM pg_inherits",
     """SELECT seqrelid::regclass, seqtypid::regtype, seqincrement, refobjid::regclass, refobjsubid FROM pg_sequence

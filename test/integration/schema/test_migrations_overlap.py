@@ -136,7 +136,7 @@ class Worker:
         return re.sub(r"_r\b", self.suffix, sql)
 
     def reset(self, setup):
-        drops = self.admin.rows(f"""SELECT format('DROP PUBLICATION %I', pubname) FROM pg_publication UNION ALL
+        drops = self.admin.rows("""SELECT format('DROP PUBLICATION %I', pubname) FROM pg_publication UNION ALL
             SELECT format('DROP SCHEMA %I CASCADE', nspname) FROM pg_namespace WHERE nspname !~ '^(pg_|information_schema|sherd)'""")
         drops += self.admin.rows(f"SELECT format('DROP ROLE %I', rolname) FROM pg_roles WHERE rolname ~ '{self.suffix}$'")
         self.admin.rows("; ".join([*(sql for sql, in drops), "CREATE SCHEMA public"]))
@@ -207,12 +207,14 @@ class Worker:
     def unrelated(self, rng, log):
         """Each session has its own objects: under the same names in its own schema, or under its own names in one schema."""
         has_own_schema = rng.random() < 0.5
+        renamed = "^sc$|^s2$|_[rp]$" if has_own_schema else "."
         migrations, setups, homes = [], [COMMON], [f"home{i}" if has_own_schema else "main" for i in range(2)]
-        parts = [rng.choice([sql for sql in MIGRATIONS if not re.search(r"_p\b|###", sql)]) for _ in range(2)]
+        parts = [rng.choice([sql for sql in MIGRATIONS if not re.search(r"_p\b|###|\bip\b", sql)]) for _ in range(2)]
         for i, home in enumerate(homes):
             def rename(sql, i=i):
-                return self.own(NAME.sub(lambda m: m[0] if has_own_schema and not re.search("^sc$|^s2$|_[rp]$", m[0]) else f"x{i}{m[0]}", sql))
-            statements = [sql for part in [*rng.sample(parts, rng.randint(1, 2)), rng.choice(USES_OF_COMMON)] for sql in statements_of(part)]
+                return self.own(NAME.sub(lambda m: f"x{i}{m[0]}" if re.search(renamed, m[0]) else m[0], sql))
+            chosen = [*rng.sample(parts, rng.randint(1, 2)), rng.choice(USES_OF_COMMON)]
+            statements = [sql for part in chosen for sql in statements_of(part)]
             setups.append(f"CREATE SCHEMA IF NOT EXISTS {home}; SET LOCAL search_path = {home}; {rename(setup_for(rng, statements))}")
             migrations.append(list(map(rename, statements)))
         log.extend(setups)

@@ -289,12 +289,16 @@ def overlapping_migrations_do_not_miss_each_other(p):
     for first, second in (("CREATE VIEW n AS SELECT 'a'::label::text", "ALTER TYPE label RENAME VALUE 'a' TO 'z'"),
                           ("CREATE TABLE n AS SELECT (-1)::amount", "ALTER DOMAIN amount ADD CHECK (VALUE > 0)"),
                           ("ALTER DOMAIN amount SET NOT NULL", "CREATE TABLE n (l line_item)"),
+                          ("CREATE INDEX ON u (outer_call(a))", "ALTER FUNCTION inner_call RENAME TO n"),
+                          ("CREATE INDEX ON u (outer_call(a))", "CREATE FUNCTION inner_call(int) RETURNS int IMMUTABLE RETURN 2"),
                           ("CREATE TABLE n ()", "DROP TABLE IF EXISTS n; CREATE TABLE m ()"),
                           ("CREATE TABLE n ()", "GRANT SELECT ON ALL TABLES IN SCHEMA public TO PUBLIC"),
                           ("CREATE TABLE n ()", "CREATE TYPE n AS ENUM ()"), ("CREATE DOMAIN n AS int", "CREATE VIEW n AS SELECT 1"),
                           ("CREATE DOMAIN n AS int", "ALTER TABLE u RENAME TO n")):
         p.admin.rows("""DROP SCHEMA public CASCADE; CREATE SCHEMA public; CREATE TYPE label AS ENUM ('a'); CREATE DOMAIN amount AS int;
-            CREATE TYPE line_item AS (a amount); CREATE TABLE u (a int)""")
+            CREATE TYPE line_item AS (a amount); CREATE TABLE u (a int);
+            CREATE FUNCTION inner_call(bigint) RETURNS int IMMUTABLE RETURN 1;
+            CREATE FUNCTION outer_call(int) RETURNS int IMMUTABLE LANGUAGE sql AS 'SELECT inner_call($1)' """)
         p.admin.rows("BEGIN; " + first)
         p.app.rows("BEGIN; " + second)
         p.admin.rows("COMMIT")
