@@ -171,10 +171,10 @@ def changes_beside_a_new_index(conn, other):
     query(conn, "DROP INDEX first")
     query(conn, "BEGIN;" + function("tag(int)", "SELECT 'small'"))
     query(other, "CREATE INDEX ON t (f(s)); CREATE INDEX ON t (s) WHERE f(s) = 'asmall'")
-    query(conn, "COMMIT")
+    refused(conn, "COMMIT", "40001")
+    rebuilds(conn, function("tag(int)", "SELECT 'small'"), 2)
     gives(conn, "SELECT s FROM t WHERE f(s) = 'asmall'", ("a",))
-    refused(conn, "INSERT INTO t VALUES ('b')", "55000", "REINDEX")
-    query(conn, "REINDEX TABLE t; INSERT INTO t VALUES ('b')")
+    query(conn, "INSERT INTO t VALUES ('b')")
     expect("t_f_idx" in str(query(conn, "EXPLAIN SELECT s FROM t WHERE f(s) = 'bsmall'")), "the index is not used")
     is_sound(conn)
 
