@@ -1091,7 +1091,7 @@ struct catalog *catalog_overlay(const struct catalog *base)
     static _Atomic uint64_t counter; /* unique in the process, that is all it is for */
     struct catalog *c = catalog_derive(base);
     c->revision = CATALOG_OVERLAY_BIT | ++counter;
-    if (base->reads != NULL) {
+    if (base != NULL && base->reads != NULL) {
         catalog_reads_continue(c, base, base->base);
     }
     return c;
