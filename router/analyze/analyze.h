@@ -126,7 +126,6 @@ struct analyzer {
     struct inlining *inlining; /* the innermost function whose body is being inlined */
     const PgQuery__FuncCall *from_call; /* the item of FROM that is being analyzed */
     bool is_in_tid_cast;                /* The operand of ctid::tid is being analyzed. */
-    bool needs_plain_ctid;              /* Another ctid has become an address. */
     int ntables;
     size_t margin;   /* bytes that must be left in the arena; 0 = its owner's care */
     /* Expressions of descriptors: columns of this table by ordinal. */

@@ -81,19 +81,43 @@ static struct status *refuse_subselect(ProtobufCMessage *m, void *ctx)
 
 /* As in PostgreSQL, a policy may read its own table only if those that hold there have no sub-select,
  * not even in a condition that is not used. */
+static struct status *refuse_subselects(struct analyzer *z, const Sherd__V1__TableDesc *t,
+                                        const Sherd__V1__PolicyDesc *d)
+{
+    const char *texts[] = {d->using_sql, d->check_sql};
+    for (size_t i = 0; i < 2; i++) {
+        const PgQuery__SelectStmt *s = NULL;
+        if (texts[i][0] != '\0') {
+            TRY(select_parse(z, texts[i], &s));
+            TRY(tree_each((ProtobufCMessage *)s, refuse_subselect, (void *)t));
+        }
+    }
+    return NULL;
+}
+
 static struct status *check_recursion(struct applying *p, const Sherd__V1__PolicyDesc *d)
 {
     const struct rights_use *o = p->u->as.policy_of;
     while (o != NULL && o->table != p->u->table) {
         o = o->as.policy_of;
     }
-    const char *texts[] = {d->using_sql, d->check_sql};
-    for (size_t i = 0; o != NULL && i < 2; i++) {
-        const PgQuery__SelectStmt *s = NULL;
-        if (texts[i][0] != '\0') {
-            TRY(select_parse(p->z, texts[i], &s));
-            TRY(tree_each((ProtobufCMessage *)s, refuse_subselect, (void *)p->u->table));
+    return o != NULL ? refuse_subselects(p->z, o->table, d) : NULL;
+}
+
+struct status *policy_verify_recursion(struct analyzer *z, const Sherd__V1__TableDesc *t)
+{
+    const struct rel *own = NULL;
+    bool reads_again = false;
+    for (int i = 0; i < z->q->nvars && t->row_security; i++) {
+        const struct rel *r = z->q->vars[i].table;
+        if (r != NULL && r->table != NULL && r->table->id == t->id) {
+            own = own != NULL ? own : r;
+            reads_again |= r != own;
         }
+    }
+    for (size_t i = 0; reads_again && i < t->n_policies; i++) {
+        const Sherd__V1__PolicyDesc *d = t->policies[i];
+        TRY(d->command == FOR_SELECT || d->command == FOR_ALL ? refuse_subselects(z, t, d) : NULL);
     }
     return NULL;
 }

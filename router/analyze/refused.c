@@ -11,6 +11,7 @@
 #include "catalog/permitted.h"
 #include "catalog/table.h"
 #include "jobs/retry.h"
+#include "rights.h"
 #include "sql/text/regex_rules.h"
 #include "view.h"
 
@@ -142,7 +143,8 @@ struct status *definition_verify(struct fiber *f, const struct plan_env *env, st
         struct query q = {.arena = a};
         struct analyzer z = {.q = &q, .a = a, .f = f, .env = &own, .params_fixed = true};
         own.view = sources_as_view(a, *def->sources, *def->n_sources);
-        return verify_query(&z, *def->sql);
+        TRY(verify_query(&z, *def->sql));
+        return def->owner.class == OBJECT_POLICY ? policy_verify_recursion(&z, def->table) : NULL;
     }
     const Sherd__V1__TableDesc *t =
         def->table != NULL ? def->table

@@ -101,6 +101,9 @@ struct policy_check { /* a row that fails it is an error, not left out */
 };
 
 struct status *policies_apply(struct analyzer *z, struct rights_use *u) STATUS_MUST_CHECK;
+/* After the analysis of one of t's policies: the error that it gives to a role for which all of them hold. */
+struct status *policy_verify_recursion(struct analyzer *z,
+                                       const Sherd__V1__TableDesc *t) STATUS_MUST_CHECK;
 /* Comparisons, and casts that only widen. */
 bool call_cannot_fail(const struct expr *e);
 /* Whether the condition may look at rows that its author may not: it fails for no value. */

@@ -30,6 +30,7 @@ struct status *query_bind(struct ddl *d, enum text_origin origin, const struct d
 
     env.literals = &found;
     env.is_definition = true;
+    env.is_new_definition = origin == TEXT_OF_STATEMENT;
     env.trace = trace_new(d->a, strlen(*def->sql));
     TRY(definition_enter(&env, d->a, def));
     z.params_fixed = env.variables == NULL;

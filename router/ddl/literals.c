@@ -1,8 +1,9 @@
 /* See literals.h. */
 #include "literals.h"
 
-#include "catalog/search_objects.h"
+#include "analyze/expr/row_address.h"
 #include "analyze/routine/triggers.h"
+#include "catalog/search_objects.h"
 
 #include "catalog/names.h"
 
@@ -51,7 +52,7 @@ static int by_place(const void *x, const void *y)
 static const char *identifier_end(const char *p)
 {
     if (*p != '"') {
-        return p + strcspn(p, ".( ,)");
+        return p + strcspn(p, ".( ,):[]");
     }
     while (*p == '"') {
         p = strchr(p + 1, '"') + 1;
@@ -89,6 +90,13 @@ static struct status *refuse_implied(const Sherd__V1__RoutineDesc *op)
 static const char *bind_call(struct ddl *d, const struct literal *call, const char *at, struct buf *out)
 {
     const char *name = at;
+    if (call->routine == LITERAL_CTID) {
+        while (*identifier_end(name) == '.') {
+            name = identifier_end(name) + 1;
+        }
+        buf_printf(out, "%.*s::pg_catalog.tid", (int)(identifier_end(name) - at), at);
+        return identifier_end(name);
+    }
     if (call->routine == LITERAL_SYSTEM_USER) {
         buf_printf(out, "pg_catalog.\"system_user\"()");
         return *at == '"' ? identifier_end(at) : at + strlen("system_user");

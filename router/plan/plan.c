@@ -15,7 +15,6 @@
 #include "analyze/analyze.h"
 #include "analyze/analyze_limits.h"
 #include "analyze/expr/parameters.h"
-#include "analyze/expr/row_address.h"
 #include "analyze/rights.h"
 #include "analyze/routine/inline_trigger.h"
 #include "analyze/routine/routines.h"
@@ -337,7 +336,6 @@ static struct status *make(struct plan *p, struct analyzer *z, const PgQuery__No
         TRY(variables->analyzed(variables, z));
     }
     TRY(analyze_unread_ctes(z));
-    TRY(ctid_check_new_view(z));
     TRY(rights_finish(z));
     TRY(q->dml != NULL ? inline_triggers(z, q->dml) : NULL);
     TRY(params_known(q));

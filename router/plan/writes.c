@@ -676,10 +676,12 @@ static struct status *refuse_version(const struct dml *d, int version)
     for (const struct view_check *c = d->view_checks; c != NULL; c = c->next) {
         is_used |= expr_uses(c->cond, 1, &version);
     }
-    return is_used ? status_hint(status_new(UNSUPPORTED,
-                                            "system column \"xmin\" cannot be used in ON CONFLICT "
-                                            "or in the check option of a view"),
-                                 "Compare it in the WHERE clause of an UPDATE.")
+    return is_used ? status_hint(
+                         status_new(
+                             UNSUPPORTED,
+                             "system columns \"xmin\" and \"ctid\" cannot be used in ON CONFLICT "
+                             "or in the check option of a view"),
+                         "Compare it in the WHERE clause of an UPDATE.")
                    : NULL;
 }
 

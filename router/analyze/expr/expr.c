@@ -999,6 +999,10 @@ static struct status *node_cast(struct analyzer *z, struct scope *sc, const PgQu
     struct status *st = analyze_expr(z, sc, c->arg, &e);
     z->is_in_tid_cast = false;
     TRY(st);
+    if (query_ctid(z->q, e) == type && domain == 0) { /* It has this type, and keeps its mark. */
+        *out = e;
+        return NULL;
+    }
     bool was_const = e->kind == EXPR_CONST && e->type == TYPE_UNKNOWN;
     int location = c->location >= 0 && !was_const ? c->location : e->location;
     if (!was_const && e->type != TYPE_UNKNOWN) {

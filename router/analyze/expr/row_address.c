@@ -46,7 +46,6 @@ struct expr *address_expr(struct analyzer *z, enum address_function which, type_
     struct expr *e = expr_call(z->a, &functions[which], result, n, copies);
     e->typmod = -1;
     e->location = args[0]->location;
-    z->needs_plain_ctid |= which != ADDRESS_SPLIT && !z->is_in_tid_cast;
     return e;
 }
 
@@ -59,15 +58,7 @@ bool is_address(const struct expr *e, type_oid type)
 
 bool ctid_is_in_definition(const struct plan_env *env)
 {
-    return env->is_stored_text || env->view != NULL || env->trace != NULL;
-}
-
-struct status *ctid_check_new_view(const struct analyzer *z)
-{
-    return z->env->is_new_view && z->needs_plain_ctid
-               ? status_hint(status_new(UNSUPPORTED, "a view cannot show a plain ctid"),
-                             "Write ctid::tid.")
-               : NULL;
+    return env->is_new_definition || env->is_stored_text || env->view != NULL || env->trace != NULL;
 }
 
 struct expr *ctid_make(struct analyzer *z, int n, struct expr *const *columns,
@@ -171,7 +162,7 @@ static bool may_be_address(const struct analyzer *z, const struct expr *e)
     if (e->kind == EXPR_CALL) {
         return address_function_of(e->func) != ADDRESS_FUNCTIONS;
     }
-    if (ctid_is_in_definition(z->env) || z->env->is_new_view || z->env->is_sealed) {
+    if (ctid_is_in_definition(z->env) || z->env->is_sealed) {
         return false;
     }
     return e->kind == EXPR_COLUMN ? z->q->ndeps > 0 && z->q->vars[e->index].table_oid == 0
@@ -197,10 +188,10 @@ static bool shows_address(const struct analyzer *z, const struct expr *e)
 
 struct status *ctid_misleads(const char *message, const char *hint)
 {
-    struct status *st = status_detail(
-        status_new(UNSUPPORTED, "%s", message),
-        "A ctid follows from the row's primary key, so even the rows of a small table can lie in "
-        "any block and at any offset.");
+    struct status *st = status_detail(status_new(UNSUPPORTED, "%s", message),
+                                      "A ctid is a hash of the row's primary key and version, so "
+                                      "even the rows of a small table can lie in "
+                                      "any block and at any offset.");
     return status_hint(st, "%s", hint);
 }
 

@@ -11,8 +11,9 @@
  *   row_address_call.c   arguments of functions
  *   row_address_test.c   operators, and the conditions by which the primary index finds the rows
  *
- * session/functions/row_addresses.h computes addresses, and finds the keys behind them. In stored
- * definitions, ctid is only the primary key and has no mark, and ctid::tid is the address.
+ * session/functions/row_addresses.h computes addresses, and finds the keys behind them. A stored
+ * definition has no marks. It has ctid::tid, which is the address at once. A plain ctid in one that is older than
+ * 1.0.0-rc.2 is the primary key.
  */
 #ifndef ROUTER_ANALYZE_ROW_ADDRESS_H
 #define ROUTER_ANALYZE_ROW_ADDRESS_H
@@ -29,7 +30,7 @@ enum address_function {
     /* (tid[], field or -1, NULL of each field's type...): the keys, or that field of each. NULL if one
      * is unknown. */
     ADDRESS_KEYS,
-    /* (tid, is_upper, version): its key with that version, or NULL if no row can have this tid. */
+    /* (tid, is_upper, version, may_page): its key with that version, or NULL if no row can have this tid. */
     ADDRESS_BOUND,
     ADDRESS_FUNCTIONS
 };
@@ -47,8 +48,8 @@ struct expr *ctid_make(struct analyzer *z, int n, struct expr *const *columns,
                        const char *const *names, struct expr *version);
 /* Whether the text is or becomes a stored definition. */
 bool ctid_is_in_definition(const struct plan_env *env);
-/* Refuses the query of a new view that would show a row's key in place of its address. */
-struct status *ctid_check_new_view(const struct analyzer *z) STATUS_MUST_CHECK;
+/* In struct literal.routine: a ctid of a new definition, which is stored as ctid::tid. */
+constexpr uint32_t LITERAL_CTID = UINT32_MAX - 1;
 /* Gives e, which is new, the mark unless that is 0. Returns e. */
 struct expr *ctid_marked(struct expr *e, type_oid mark);
 /* e without its mark, if it has one. */

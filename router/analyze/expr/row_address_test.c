@@ -1,7 +1,9 @@
 /* See row_address_test.h. */
 #include "row_address_test.h"
 
+#include "analyze/refusal.h"
 #include "any.h"
+#include "catalog/table.h"
 #include "record.h"
 #include "row_address.h"
 
@@ -106,16 +108,22 @@ bool ctid_may_scan(const struct expr *cond)
 /* ---- ranges ---- */
 
 /* ORDER BY ctid sorts by the key, so the address of a row is compared by its key too, and stands for all
- * versions of that row. A tid that no row can have, such as (1000,0), divides the addresses. */
+ * versions of that row. A tid that no row can have, such as (1000,0), divides the addresses,
+ * unless by_address is NULL. */
 static struct status *compare_order(struct analyzer *z, const char *op, struct expr *key,
                                     struct expr *address, struct expr *by_address,
                                     struct expr **out)
 {
     bool is_upper = op[0] == '<', is_behind_row = is_upper == (op[1] == '=');
     struct expr *args[] = {address, expr_const(z->a, TYPE_BOOL, datum_bool(is_upper)),
-                           expr_const(z->a, TYPE_XID, datum_int(is_behind_row ? UINT32_MAX : 0))};
-    struct expr *by_key = NULL, *bound = address_expr(z, ADDRESS_BOUND, TYPE_RECORD, 3, args);
+                           expr_const(z->a, TYPE_XID, datum_int(is_behind_row ? UINT32_MAX : 0)),
+                           expr_const(z->a, TYPE_BOOL, datum_bool(by_address != NULL))};
+    struct expr *by_key = NULL, *bound = address_expr(z, ADDRESS_BOUND, TYPE_RECORD, 4, args);
     TRY(make_op(z, op, ctid_as_key(z, key), bound, -1, &by_key));
+    if (by_address == NULL) {
+        *out = by_key;
+        return NULL;
+    }
     *out = expr_bool(z->a, EXPR_CASE, 3, (struct expr *[]){is_null(z, bound), by_address, by_key});
     (*out)->has_else = true;
     if (is_same_for_all_rows(address)) {
@@ -139,7 +147,34 @@ static const char *mirrored(const char *op)
     return NULL;
 }
 
-// NOLINTNEXTLINE(misc-no-recursion): once, for currtid2()
+static bool is_bound(const struct expr *e)
+{
+    return is_same_for_all_rows(e) && !expr_has_kind(e, EXPR_SUBPLAN);
+}
+
+static bool is_order(const char *op)
+{
+    return mirrored(op) != NULL && strcmp(op, mirrored(op)) != 0;
+}
+
+/* ctid sorts by its key, and a tid by its number, so a program that mixes the two would miss rows. */
+static struct status *refuse_order(const struct analyzer *z)
+{
+    return refuse_use(z->env, ctid_misleads("a ctid cannot be compared by its order in this form",
+                                            "Compare the table's own ctid with one value or with "
+                                            "another ctid, or use the primary key."));
+}
+
+/* A ctid that has become an address in a definition. */
+static bool is_stored_ctid(const struct analyzer *z, const struct expr *e)
+{
+    const Sherd__V1__TableDesc *t =
+        e->kind == EXPR_COLUMN && e->type == TYPE_TID
+            ? catalog_table_by_id(z->env->catalog, z->q->vars[e->index].table_oid)
+            : NULL;
+    return (t != NULL && table_is_view(t)) || ctid_behind((struct expr *)e) != e;
+}
+
 static struct status *compare(struct analyzer *z, const char *op, struct expr *key,
                               struct expr *other, int location, struct expr **out)
 {
@@ -147,11 +182,13 @@ static struct status *compare(struct analyzer *z, const char *op, struct expr *k
     bool is_equality = strcmp(op, "=") == 0;
     if (is_equality && other->kind == EXPR_CALL && other->func->id == FUNC_CURRTID2 &&
         !expr_is_volatile(other->args[1])) { /* the present version of the row at that address */
-        TRY(compare(z, ">=", key, other->args[1], location, &test));
-        TRY(compare(z, "<=", key, other->args[1], location, out));
+        TRY(IMPLIED(z, compare_order(z, ">=", key, other->args[1], NULL, &test)));
+        TRY(IMPLIED(z, compare_order(z, "<=", key, other->args[1], NULL, out)));
         *out = expr_and(z->a, test, *out);
         return NULL;
     }
+    TRY(is_order(op) && other->kind == EXPR_COLUMN && other->type == TYPE_TID ? refuse_order(z)
+                                                                              : NULL);
     TRY(coerce(z, other, TYPE_TID, -1, CAST_IMPLICIT, &other));
     TRY(make_op(z, op, address_expr(z, ADDRESS_PEEK, TYPE_TID, 1, &key), other, location, &test));
     if (is_equality) {
@@ -181,8 +218,13 @@ struct status *ctid_op(struct analyzer *z, const char *op, struct expr *left, st
                        int location, struct expr **out)
 {
     *out = NULL;
-    if (left == NULL || (query_ctid(z->q, left) == 0 && query_ctid(z->q, right) == 0)) {
+    if (left == NULL) {
         return NULL;
+    }
+    if (query_ctid(z->q, left) == 0 && query_ctid(z->q, right) == 0) {
+        bool has_bound = is_order(op) && ((is_stored_ctid(z, left) && is_bound(right)) ||
+                                          (is_stored_ctid(z, right) && is_bound(left)));
+        return has_bound ? refuse_order(z) : NULL;
     }
     bool is_left = query_ctid(z->q, left) != 0;
     struct expr *key = is_left ? left : right, *other = is_left ? right : left;
@@ -204,6 +246,7 @@ struct status *ctid_any(struct analyzer *z, const char *op, struct expr *left, s
         (mark == TYPE_TID && array_mark == TYPE_TID_ARRAY && ctid_have_same_key(left, array))) {
         return NULL;
     }
+    TRY(is_order(op) ? refuse_order(z) : NULL);
     if (mark != TYPE_TID || !is_address(array, TYPE_TID_ARRAY)) {
         return make_any(z, op, ctid_as_address(z, left), ctid_as_address(z, array), is_all,
                         location, out);

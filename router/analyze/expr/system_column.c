@@ -12,6 +12,7 @@
 #include "system_column.h"
 
 #include "analyze/refusal.h"
+#include "analyze/routine/routines.h"
 #include "catalog/inherit.h"
 #include "catalog/system.h"
 #include "late_call.h"
@@ -172,21 +173,19 @@ static struct status *row_version_of(struct analyzer *z, struct scope *sc, struc
     return NULL;
 }
 
-/* The address in a definition. Unless that shows all columns, its reader needs SELECT on the table. */
+/* The address in a definition. It tells about all columns, so its reader needs SELECT on the table. */
 static struct status *stored_address(struct analyzer *z, const struct rel *table, struct expr **io)
 {
     struct expr *args[] = {*io, NULL};
-    if (has_unread_column(z->q, table)) {
-        struct expr *asked[] = {expr_const(z->a, TYPE_OID, datum_int(table->table->id)),
-                                expr_const(z->a, TYPE_TEXT, datum_bytes(slice_str("SELECT")))};
-        TRY(IMPLIED(z, make_call(z, "has_table_privilege", 2, asked, -1, &args[1])));
-    }
-    *io = address_expr(z, ADDRESS_GIVE, TYPE_TID, args[1] != NULL ? 2 : 1, args);
+    struct expr *asked[] = {expr_const(z->a, TYPE_OID, datum_int(table->table->id)),
+                            expr_const(z->a, TYPE_TEXT, datum_bytes(slice_str("SELECT")))};
+    TRY(IMPLIED(z, make_call(z, "has_table_privilege", 2, asked, -1, &args[1])));
+    *io = address_expr(z, ADDRESS_GIVE, TYPE_TID, 2, args);
     return NULL;
 }
 
 static struct status *ctid_of(struct analyzer *z, struct scope *sc, struct scope *owner,
-                              const struct nsitem *it, struct expr **out)
+                              const struct nsitem *it, int location, struct expr **out)
 {
     int n = (int)it->table->indexes[0]->n_columns;
     struct expr **columns = ARENA_ARRAY(z->a, struct expr *, n);
@@ -196,12 +195,14 @@ static struct status *ctid_of(struct analyzer *z, struct scope *sc, struct scope
         names[i] = z->q->vars[columns[i]->index].name;
     }
     bool is_stored = ctid_is_in_definition(z->env);
-    if (is_stored && !z->is_in_tid_cast) {
+    if (z->env->is_new_definition && z->env->view == NULL && !z->is_in_tid_cast) {
+        note_binding(z, (struct literal){.location = location, .routine = LITERAL_CTID});
+    } else if (is_stored && !z->is_in_tid_cast) {
         *out = n == 1 ? columns[0] : of_row(z, columns[0], record_make(z, n, columns, names, -1));
         return NULL;
     }
     *out = ctid_make(z, n, columns, names, version_column(z, sc, owner, it->rel));
-    if (z->is_in_tid_cast && (is_stored || z->env->is_new_view)) {
+    if (is_stored) {
         return stored_address(z, it->rel, out);
     }
     read_all_columns(z->q, it->rel);
@@ -231,7 +232,7 @@ struct status *system_column(struct analyzer *z, struct scope *sc, struct scope 
             of_row(z, key_column(z, sc, owner, it, 0),
                    expr_const(z->a, TYPE_OID, datum_int(t != NULL ? t->id : it->rel->system->oid)));
     } else if (strcmp(name, "ctid") == 0 && t != NULL && has_row_key(t)) {
-        TRY(ctid_of(z, sc, owner, it, out));
+        TRY(ctid_of(z, sc, owner, it, location, out));
     } else if (strcmp(name, "xmin") == 0 && t != NULL) {
         TRY(at(z, row_version_of(z, sc, owner, it, out), location));
     } else if (strcmp(name, "xmin") == 0 && system_table_by_oid(it->rel->system->oid) != NULL &&

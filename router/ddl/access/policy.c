@@ -65,7 +65,8 @@ static struct status *policy_try(struct ddl *d, const char *sql)
     for (int i = 0; st == NULL && i < plan->q->nvars; i++) {
         const struct rel *t = plan->q->vars[i].table;
         if (t != NULL && t->table != NULL && version_var(t->col_vars, t->table) == i) {
-            st = status_new(UNSUPPORTED, "system column \"xmin\" cannot be used in a policy");
+            st = status_new(UNSUPPORTED,
+                            "system columns \"xmin\" and \"ctid\" cannot be used in a policy");
         }
     }
     plan_unref(plan);

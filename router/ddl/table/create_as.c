@@ -128,7 +128,7 @@ static struct status *columns_of_query(struct ddl *d, const struct query_source 
     struct buf b = {0};
     struct plan_env env = d->x->env;
     env.is_definition = true;
-    env.is_new_view |= is_view;
+    env.is_new_definition |= is_view;
     struct status *st = plan_source(d->f, &env, query, &plan);
     const struct plan_column *cols = NULL;
     int n = st == NULL ? plan_columns(plan, &cols) : 0;

@@ -37,7 +37,10 @@ struct status *materialized_create(struct ddl *d, const char *schema, const char
     const Sherd__V1__TableDesc *t = peek_table(d, schema, name);
     uint64_t n = 0;
     uint32_t id = t->id;
-    TRY(with_data ? fill_from_query(d, table_ref(d, t), sql, &n) : NULL);
+    d->x->env.is_new_definition = true;
+    struct status *st = with_data ? fill_from_query(d, table_ref(d, t), sql, &n) : NULL;
+    d->x->env.is_new_definition = false;
+    TRY(st);
     TRY(put_form(d, id, TEXT_OF_STATEMENT, sql, with_data ? FILLED : NOT_FILLED));
     d->tag = with_data ? "SELECT" : "CREATE MATERIALIZED VIEW";
     d->x->rows_affected = n;

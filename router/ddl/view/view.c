@@ -152,7 +152,7 @@ static struct status *view_columns(struct ddl *d, const PgQuery__ViewStmt *s, co
     TRY(parse_sql(d->f, slice_str(sql), &p));
     struct plan *plan = NULL;
     struct plan_env env = d->x->env;
-    env.is_definition = env.is_new_view = true;
+    env.is_definition = env.is_new_definition = true;
     struct status *st = plan_statement(d->f, &env, p, 0, NULL, 0, &plan);
     parsed_free(p);
     TRY(st);

@@ -179,10 +179,7 @@ struct status *firing_call(struct run *r, struct arena *a, struct firing *firing
     d.old_ids = e->old_ids;
     bool is_after = (d.trigger->flags & TRIGGER_BEFORE) == 0;
     TRY(is_after && firing->reads_xmin ? own_xmin(r, &d.new_ids.xmin) : NULL);
-    if (is_after && firing->reads_ctid && e->new_row != NULL &&
-        (e->origin == NULL || row_origin_matches(e->origin, d.table))) {
-        d.new_ids.version = written_version(r, d.table, e->new_row, e->event == TRIGGER_UPDATE);
-    }
+    d.new_ids.version = e->new_version;
     struct loop *loop = fiber_loop(r->f);
     uint64_t began_ns = firing->label != NULL ? loop_clock_ns(loop) : 0;
     TRY(call_with_present_columns(r, firing, &d, e));

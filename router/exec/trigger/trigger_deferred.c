@@ -14,7 +14,7 @@
 
 struct deferred_event {
     uint32_t table_id, trigger_oid, constraint_oid;
-    uint32_t event;
+    uint32_t event, new_version;
     struct row_ids old_ids;
     Sherd__V1__Deferral deferral;
     uint64_t fired_in; /* the value of deferred.judgements; 0 while it is pending */
@@ -54,6 +54,7 @@ static struct status *add_event(struct deferred *q, struct firing *firing,
                                   .constraint_oid = d->trigger->constraint_oid,
                                   .event = e->event,
                                   .old_ids = e->old_ids,
+                                  .new_version = e->new_version,
                                   .deferral = d->trigger->deferral,
                                   .origin = firing->origin};
     TRY(keep_row(a, d->table, e->old_row, &kept.old_row));
@@ -134,6 +135,7 @@ static struct status *fire_due(struct run *r, enum deferred_when when, int first
                                             .old_row = kept.old_row,
                                             .new_row = kept.new_row,
                                             .old_ids = kept.old_ids,
+                                            .new_version = kept.new_version,
                                             .origin = kept.origin};
             TRY(firing_call(r, a, firing, &e, &ignored));
         }

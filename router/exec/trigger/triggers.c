@@ -2,6 +2,7 @@
 #include "triggers.h"
 
 #include "exec/write/foreign.h"
+#include "row_xmin.h"
 #include "transition.h"
 
 #include "base/check.h"
@@ -89,7 +90,7 @@ struct status *triggers_firing(struct run *r, const struct table_triggers *all,
 /* ---- queued events ----
  *
  *   source (4 bytes) | table_change.ends (8 bytes)                  of a statement trigger
- *   source (4 bytes) | old_ids (8 bytes) | length (4 bytes) | old row | new row   of a row trigger
+ *   source (4 bytes) | old_ids and new_version (12 bytes) | length (4 bytes) | old row | new row   of a row trigger
  */
 
 static struct status *queue_event(struct pipeline *p, const struct table_triggers *all,
@@ -120,6 +121,10 @@ static struct status *queue_event(struct pipeline *p, const struct table_trigger
     TRY(firing_old_ids(r, firing, e->old_row, &old_ids));
     buf_put_u32(state->event, old_ids.xmin);
     buf_put_u32(state->event, old_ids.version);
+    bool is_update = e->old_row != NULL || e->is_moved;
+    buf_put_u32(state->event, firing->reads_ctid && e->new_row != NULL
+                                  ? written_version(r, all->table, e->new_row, is_update)
+                                  : 0);
     struct slice old_row = {0};
     if (e->old_row != NULL) {
         old_row = key_form_pack(firing->form, e->old_row, state->row);
@@ -157,7 +162,8 @@ struct status *triggers_fire(struct run *r, struct arena *a, struct slice event)
     struct trigger_event e = {.event = source.event};
     if ((desc->flags & TRIGGER_ROW) != 0) {
         e.old_ids = (struct row_ids){get_u32(rest.data), get_u32(rest.data + 4)};
-        TRY(read_rows(source.firing, a, slice_make(rest.data + 8, rest.len - 8), &e));
+        e.new_version = get_u32(rest.data + 8);
+        TRY(read_rows(source.firing, a, slice_make(rest.data + 12, rest.len - 12), &e));
     } else if (get_u64(rest.data) != source.change->ends) {
         return NULL;
     }
@@ -300,7 +306,8 @@ static struct status *queue_rows(struct pipeline *p, struct stored_row from, str
         return queue_row(p, to.t->triggers, &update, are_first);
     }
     const struct trigger_event delete = {.event = TRIGGER_DELETE, .old_row = from.values};
-    const struct trigger_event insert = {.event = TRIGGER_INSERT, .new_row = to.values};
+    const struct trigger_event insert = {
+        .event = TRIGGER_INSERT, .new_row = to.values, .is_moved = from.t != NULL};
     if (from.t != NULL) {
         TRY(queue_row(p, from.t->triggers, &delete, are_first));
     }

@@ -151,7 +151,7 @@ struct plan_env {
     bool avoids_indexes;           /* use_indexes is disabled */
     bool avoids_plan_cache;        /* plan_cache is disabled */
     bool avoids_catalog_shortcuts; /* catalog_shortcuts is disabled */
-    bool is_new_view;              /* its columns are asked for: analyze/expr/row_address.h */
+    bool is_new_definition;        /* The text is about to be stored: analyze/expr/row_address.h */
     int postgres_version;      /* sherd.postgres_version; 0, which means 15, without a session */
     bool is_legacy_comparison; /* of an older key: see catalog/text_rules.h */
     struct transition_tables *transitions; /* of the trigger whose statement this is; or NULL */

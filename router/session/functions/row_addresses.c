@@ -34,6 +34,7 @@ struct book_entry {
 struct page {
     uint64_t statement; /* the serial of its restore point */
     uint64_t first, last, least, greatest;
+    bool has_bound; /* One of them has been used as a bound. */
 };
 
 struct address_book {
@@ -165,18 +166,21 @@ static void note_page(struct session *s, uint64_t number)
     struct page *p = &book_of(s)->page;
     uint64_t statement = s->attempt != NULL ? again_outermost(s)->start.point.serial : 0;
     if (p->statement != statement || p->first == 0) {
-        *p = (struct page){statement, number, number, number, number};
+        *p = (struct page){statement, number, number, number, number, false};
     }
     p->last = number;
     p->least = number < p->least ? number : p->least;
     p->greatest = number > p->greatest ? number : p->greatest;
 }
 
-/* A bound stands for its key. A program that takes the greatest tid of a page would go on in the middle of it. */
+/* A bound stands for its key. A program that takes the greatest tid of a page would go on in the middle of it.
+ * One that uses further addresses of the page as bounds goes through them one by one. */
 static struct status *check_page_bound(struct session *s, uint64_t number)
 {
-    const struct page *p = &book_of(s)->page;
-    if ((number != p->least && number != p->greatest) || number == p->first || number == p->last) {
+    struct page *p = &book_of(s)->page;
+    if (p->has_bound || (number != p->least && number != p->greatest) || number == p->first ||
+        number == p->last) {
+        p->has_bound = true;
         return NULL;
     }
     return ctid_misleads("the largest or smallest tid of a page is not its last row",
@@ -227,9 +231,9 @@ static struct status *addresses_of(struct session *s, const struct datum *keys, 
 static struct status *refuse_hidden_version(void)
 {
     struct status *st = status_detail(
-        status_sql(DENIED, "42501", "permission denied for the ctid of a table behind a view"),
+        status_sql(DENIED, "42501", "permission denied for a ctid in a view or a function"),
         "A ctid depends on all columns of its row, so its reader could test guesses about them.");
-    return status_hint(st, "Grant SELECT on the table, or list ctid after all of its columns.");
+    return status_hint(st, "Grant SELECT on the table, or use its primary key.");
 }
 
 /* ---- from addresses to keys ---- */
@@ -248,6 +252,16 @@ static struct status *fields_at(struct session *s, uint64_t number, struct arena
     return composite_read(a, &key, out);
 }
 
+/* For a tid that no row can have. Clients write (0,0) and the last block for "no row". */
+static struct status *refuse_foreign(const struct datum *tid)
+{
+    if (get_u32(tid->p) == UINT32_MAX || (tid->p[4] == 0 && tid->p[5] == 0)) {
+        return NULL;
+    }
+    return ctid_misleads("no row can have this ctid",
+                         "Select the row's ctid again, or use the primary key.");
+}
+
 /* See ADDRESS_KEYS. */
 static struct status *keys_at(struct session *s, const struct datum *args, int nargs,
                               struct arena *a, struct datum *out)
@@ -262,6 +276,7 @@ static struct status *keys_at(struct session *s, const struct datum *args, int n
         if (number ==
             NO_ADDRESS) { /* A NULL stays, so that the comparison is NULL and not false. */
             bool is_null = v[i].is_null;
+            TRY(is_null ? NULL : refuse_foreign(&v[i]));
             v[n] = DATUM_NULL;
             n += is_null;
             continue;
@@ -297,7 +312,7 @@ static struct status *bound_at(struct session *s, const struct datum *args, stru
                    : NULL;
     }
     struct composite key;
-    TRY(check_page_bound(s, number));
+    TRY(args[3].i != 0 ? check_page_bound(s, number) : NULL);
     TRY(fields_at(s, number, a, &key));
     if (key.n == 0) {
         return status_detail(address_error("55000", number, "is not known to this session"),

@@ -214,6 +214,9 @@ def ranges_of_blocks_fail(c):
                    CREATE TABLE hashed (k text PRIMARY KEY); INSERT INTO hashed SELECT k FROM far""")
     for table in "far", "hashed":
         (own,), = query(conn, f"SELECT max(ctid) FROM {table}")
+        for test in "::tid < '(2,0)'", "< ALL ('{\"(2,0)\"}')", "= '(0,1)'":
+            refused(conn, f"SELECT count(*) FROM {table} WHERE ctid {test}", "0A000")
+        refused(conn, f"SELECT count(*) FROM {table}, (VALUES ('{own}'::tid), (NULL)) v (c) WHERE ctid > c", "0A000")
         for test in "< '(2,0)'", "BETWEEN '(0,0)' AND '(2,1)'", "<= '(2,65535)'":
             refused(conn, f"SELECT count(*) FROM {table} WHERE ctid {test}", "0A000")
         for test in ">= '(2,0)'", "BETWEEN '(2,0)' AND '(4294967295,0)'", f"<= '{own}'":
@@ -226,9 +229,9 @@ def ranges_of_blocks_fail(c):
         same([query(conn, f"SELECT count(*) FROM far WHERE ctid {op} %s", [last])[0][0] for op in ("<", "<=", ">", ">=")], [8, 9, 2, 3])
     query(conn, "CREATE TABLE paged (k text PRIMARY KEY); INSERT INTO paged SELECT generate_series(1, 100)")
     page = [address for address, in query(conn, "SELECT ctid FROM paged ORDER BY ctid LIMIT 50")]
-    same(len(query(conn, "SELECT k FROM paged WHERE ctid > %s", page[-1:])), 50)
     greatest = max(page, key=lambda address: [int(part) for part in address[1:-1].split(",")])
     refused(conn, f"SELECT FROM paged WHERE ctid > '{greatest}'", "0A000")
+    same([len(query(conn, "SELECT k FROM paged WHERE ctid > %s", [bound])) for bound in page], list(range(99, 49, -1)))
 
 
 def parts_of_addresses_fail(c):
@@ -279,7 +282,7 @@ def changed_rows(c):
         conn, other = connect(), connect()
         for key in "PRIMARY KEY (id)", "UNIQUE (id)", "PRIMARY KEY (id, part), UNIQUE (id)":
             query(conn, f"""DROP TABLE IF EXISTS edited CASCADE; CREATE TABLE edited (id int, n int, part text DEFAULT 'a', {key});
-                            CREATE VIEW editor AS SELECT *, ctid::tid AS c FROM edited; INSERT INTO edited VALUES (1, 0), (2, 0)""")
+                            CREATE VIEW editor AS SELECT *, ctid AS c FROM edited; INSERT INTO edited VALUES (1, 0), (2, 0)""")
             for read in READS_OF_ADDRESS:
                 address = query(conn, read)[0][0]
                 for change in "SELECT", "UPDATE edited SET n = n WHERE id = 1":
@@ -352,7 +355,7 @@ def two_keys_of_one_address(c):
         (address,), = query(reader, f"SELECT ctid FROM twins WHERE k = {key}")
         same(query(reader, "SELECT k FROM twins WHERE ctid = %s FOR UPDATE", [address]), [(key,)])
     same(query(conn, "SELECT ctid FROM twins"), [(address,)] * 2)
-    for sql in (f"DELETE FROM twins WHERE ctid = '{address}'", f"DELETE FROM twins WHERE ctid IN ('{address}', '(0,1)')",
+    for sql in (f"DELETE FROM twins WHERE ctid = '{address}'", f"DELETE FROM twins WHERE ctid IN ('{address}', '(0,0)')",
                 f"DELETE FROM twins USING (SELECT '{address}'::tid a OFFSET 0) x WHERE ctid = a"):
         for session in (conn, c.connect()):
             refused(session, sql, "21000")
@@ -364,15 +367,27 @@ def hidden_columns(c):
     """An address depends on all columns of its row."""
     conn = c.connect()
     query(conn, """CREATE TABLE secrets (k int PRIMARY KEY, pin int); INSERT INTO secrets VALUES (1, 1234); CREATE ROLE guesser;
-                   CREATE VIEW partly AS SELECT k, ctid::tid AS c FROM secrets; CREATE VIEW wholly AS SELECT *, ctid::tid AS c FROM secrets;
-                   GRANT SELECT (k) ON secrets TO guesser; GRANT SELECT ON partly, wholly TO guesser""")
-    for kind, shown in ("VIEW", "ctid"), ("VIEW", "ctid::text"), ("MATERIALIZED VIEW", "min(ctid)"):
-        refused(conn, f"CREATE {kind} by_key AS SELECT {shown} AS c FROM secrets", "0A000")
-    address = query(conn, "SELECT c FROM partly")
-    query(conn, "SET ROLE guesser")
-    same((query(conn, "SELECT c FROM wholly"), query(conn, "SELECT k FROM partly")), (address, [(1,)]))
-    for sql in "SELECT ctid FROM secrets", "SELECT c FROM partly", "SELECT k FROM partly WHERE c = '(0,1)'":
+                   CREATE VIEW partly AS SELECT k, ctid AS c FROM secrets WHERE pin > 0;
+                   GRANT SELECT (k) ON secrets TO guesser; GRANT SELECT ON partly TO guesser; SET ROLE guesser""")
+    same(query(conn, "SELECT k FROM partly"), [(1,)])
+    for sql in "SELECT ctid FROM secrets", "SELECT c FROM partly", "SELECT k FROM partly WHERE c = '(0,0)'":
         refused(conn, sql, "42501")
+
+
+def definitions(c):
+    """A definition has the addresses that a query has, also when it is created again from its printed text."""
+    conn = c.connect()
+    query(conn, """CREATE TABLE defined (k int PRIMARY KEY, n int); INSERT INTO defined VALUES (1, 0), (2, 0);
+                   CREATE VIEW firsts AS SELECT d.ctid, d.ctid::text AS t FROM defined d
+                       WHERE NOT EXISTS (SELECT FROM defined e WHERE e.n = d.n AND e.ctid <> d.ctid AND e.k < d.k) ORDER BY d.ctid;
+                   CREATE MATERIALIZED VIEW kept_firsts AS SELECT ctid AS c, ctid::text AS t FROM defined WHERE k = 1;
+                   CREATE FUNCTION first_at(a tid) RETURNS text BEGIN ATOMIC SELECT ctid::text FROM defined WHERE ctid = a; END""")
+    (address,), = query(conn, "SELECT ctid FROM defined WHERE k = 1")
+    for _ in range(2):
+        same(query(conn, "SELECT *, first_at(c) FROM firsts, kept_firsts"), [(address,) * 5])
+        (view, function), = query(conn, "SELECT pg_get_viewdef('firsts'), pg_get_functiondef('first_at'::regproc)")
+        query(conn, f"CREATE OR REPLACE VIEW firsts AS {view} {function}")
+    refused(conn, "SELECT FROM firsts WHERE ctid BETWEEN '(0,0)' AND '(1000,0)'", "0A000")
 
 
 def postgres_fdw(c):
@@ -403,6 +418,6 @@ if __name__ == "__main__":
         code = run_cases([(f.__name__, lambda f=f: f(cluster))
                           for f in (every_kind_of_key, tid_everywhere, read_by_key, ranges_of_blocks_fail, parts_of_addresses_fail,
                                     changed_rows, changed_during_a_wait, partitions, found_by_the_index, two_keys_of_one_address,
-                                    hidden_columns, postgres_fdw)
+                                    hidden_columns, definitions, postgres_fdw)
                           if f.__name__ in sys.argv or len(sys.argv) == 1])
     sys.exit(code)

@@ -95,7 +95,7 @@ PLACES = {
                "CREATE OPERATOR === (LEFTARG = int2, RIGHTARG = int2, FUNCTION = int2eq)",
                ["SELECT (a).abs FROM t", "SELECT (1).abs", "SELECT j['a'] FROM t", "SELECT j[<a>] FROM t", "SELECT j #> '{a}' FROM t",
                 "CREATE INDEX ON t ((j['a']))", "SELECT (id, id) < (id, id) FROM t", "SELECT a # NULL FROM t",
-                "DELETE FROM t WHERE ctid = '(0,999)'",
+                "DELETE FROM t WHERE ctid = '(3000000000,999)'",
                 "DECLARE c CURSOR FOR TABLE t FOR UPDATE; FETCH c; DELETE FROM t WHERE CURRENT OF c",
                 "WITH w AS (SELECT <a> FROM t) SELECT", "WITH w AS (UPDATE t SET a = <a>) SELECT", "SELECT EXISTS (SELECT a # 0 FROM t)",
                 """ALTER TABLE t ADD c bool DEFAULT ('A' ILIKE 'a' COLLATE "C")""",

@@ -11,7 +11,7 @@ INSERT INTO heap VALUES (1), (2), (3)
 SELECT id, pg_typeof(ctid) FROM n ORDER BY ctid
 SELECT id, ctid IS NULL FROM n GROUP BY ctid, id ORDER BY 1
 SELECT id, ctid IS NULL FROM n GROUP BY id ORDER BY 1
-SELECT id, ctid = ANY ('{"(0,9)",NULL}'), '(0,0)' < ctid, ctid NOT IN ('(0,0)', '(0,9)'), ctid = NULL::tid FROM n
+SELECT id, ctid = ANY ('{"(3000000000,9)",NULL}'), '(0,0)' < ctid, ctid NOT IN ('(0,0)', '(3000000000,9)'), ctid = NULL::tid FROM n
 SELECT currtid2('none', '(0,2)')
 WITH w AS (SELECT ctid AS c, id FROM n) SELECT w.id, x.id FROM w, w x WHERE w.c = x.c
 -- It is no key.
@@ -70,3 +70,6 @@ CREATE FUNCTION see() RETURNS trigger LANGUAGE plpgsql AS $$BEGIN INSERT INTO se
 CREATE CONSTRAINT TRIGGER see AFTER INSERT OR UPDATE OR DELETE ON n INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION see()
 BEGIN; UPDATE n SET v = 7 WHERE id = 1; UPDATE n SET v = 8 WHERE id = 1; INSERT INTO n VALUES (2, 0), (9, 0) ON CONFLICT (id) DO UPDATE SET v = 0; UPDATE n SET id = 4 WHERE id = 3; COMMIT
 SELECT op, old_at IN (TABLE before), old_at IN (SELECT new_at FROM seen WHERE new_at IS NOT NULL), old_at = new_at, is_present FROM seen
+CREATE TABLE parted (id int PRIMARY KEY, v int) PARTITION BY LIST (id); CREATE TABLE part_one PARTITION OF parted FOR VALUES IN (1); CREATE TABLE part_two PARTITION OF parted DEFAULT
+CREATE FUNCTION touch() RETURNS trigger LANGUAGE plpgsql AS $$BEGIN UPDATE part_two SET v = 99 WHERE ctid = new.ctid; RETURN NULL; END$$; CREATE TRIGGER touch AFTER INSERT ON part_two FOR EACH ROW EXECUTE FUNCTION touch()
+INSERT INTO parted VALUES (1, 0); UPDATE parted SET id = 2; TABLE parted
