@@ -165,14 +165,17 @@ static struct status *refuse_order(const struct analyzer *z)
                                             "another ctid, or use the primary key."));
 }
 
-/* A ctid that has become an address in a definition. */
+/* A ctid that has become an address in a definition, or a computed tid that may come from a view. */
 static bool is_stored_ctid(const struct analyzer *z, const struct expr *e)
 {
-    const Sherd__V1__TableDesc *t =
-        e->kind == EXPR_COLUMN && e->type == TYPE_TID
-            ? catalog_table_by_id(z->env->catalog, z->q->vars[e->index].table_oid)
-            : NULL;
-    return (t != NULL && table_is_view(t)) || ctid_behind((struct expr *)e) != e;
+    const struct query *q = z->q;
+    bool is_computed =
+        e->kind == EXPR_COLUMN && e->type == TYPE_TID && q->vars[e->index].table_oid == 0;
+    bool is = ctid_behind((struct expr *)e) != e;
+    for (int i = 0; is_computed && i < q->ndeps && !is; i++) {
+        is = table_is_view(q->deps[i]);
+    }
+    return is;
 }
 
 static struct status *compare(struct analyzer *z, const char *op, struct expr *key,
