@@ -379,6 +379,7 @@
     X(gaps_stamp, KEPT, OWN, NEVER, "") \
     X(own_fence, KEPT, OWN, NEVER, "") \
     X(passes_own_fence, KEPT, OWN, NEVER, "") \
+    X(is_unread, KEPT, CARRIED, NEVER, "") \
     X(lease_gaps, FIXED, OWN, NEVER, "")
 /* clang-format on */
 

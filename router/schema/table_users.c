@@ -1,6 +1,7 @@
 /* Who has used which tables, and the wait of a schema change for them: see table_users.h. */
 #include "table_users.h"
 
+#include "catalog/partition.h"
 #include "catalog_lease.h"
 #include "early_locks.h"
 #include "role_uses.h"
@@ -72,13 +73,43 @@ void table_users_note(struct txn *t, const struct schema_txn *own, const struct 
                                                   .version = d->version,
                                                   .changed_at = d->changed_at,
                                                   .form_stamp = table_form_stamp(d),
-                                                  .lease_gaps = txn_router(t)->lease_gaps});
+                                                  .lease_gaps = txn_router(t)->lease_gaps,
+                                                  .is_unread = true});
         }
         if (deps[i].mode == TABLE_ROW_EXCLUSIVE && (u->modes & mode_bit(deps[i].mode)) == 0) {
             u->write_version = deps[i].version;
         }
         u->modes |= mode_bit(deps[i].mode);
     }
+}
+
+/* Whether the table may have been below `parent` when t began to use it, and is not any more. A detached
+ * partition is the root of its tree, because attaching it again waits for its users. */
+static bool may_have_left(const struct txn *t, const struct catalog *c, uint32_t table_id,
+                          uint32_t parent)
+{
+    const Sherd__V1__TableDesc *d = catalog_table_by_id(c, table_id);
+    while (d != nullptr && d->id != parent && d->parent_id != 0) {
+        d = partition_parent(c, d);
+    }
+    if (d == nullptr) {
+        return true;
+    }
+    const struct table_use *root = txn_use_of(t, d->id);
+    return d->id != parent && root != nullptr && root->changed_at != d->changed_at;
+}
+
+/* Otherwise everything that t has done would have come out the same after the detach. */
+static bool may_know_detached_rows(const struct txn *t, const struct catalog *c, uint32_t parent)
+{
+    bool may = txn_has_unfinished_statement(t);
+    struct table_uses uses = txn_uses(t);
+    for (int i = 0; i < uses.n && !may; i++) {
+        const struct table_use *u = &uses.v[i];
+        may = u->modes != ROLE_USE_MODES && (!u->is_unread || txn_has_written(t, u->id)) &&
+              may_have_left(t, c, u->id, parent);
+    }
+    return may;
 }
 
 /* The rows of a detached partition would vanish from a snapshot that has seen them. */
@@ -89,7 +120,8 @@ static struct status *check_partitions(const struct txn *t, const struct catalog
         const struct table_use *u = txn_use_of(t, deps[i].id);
         const Sherd__V1__TableDesc *d =
             u != NULL && u->version != deps[i].version ? catalog_table_by_id(c, u->id) : NULL;
-        if (d != NULL && d->detached_at > u->changed_at && d->detached_at != DETACHED_AT_COMMIT) {
+        if (d != NULL && d->detached_at > u->changed_at && d->detached_at != DETACHED_AT_COMMIT &&
+            may_know_detached_rows(t, c, d->id)) {
             return status_hint(status_new(CONFLICT,
                                           "could not serialize access: a partition was detached "
                                           "from table \"%s\", which the transaction has used",

@@ -72,6 +72,11 @@ uint64_t *txn_uses_revision(struct txn *t)
     return &t->uses_revision;
 }
 
+bool txn_has_unfinished_statement(const struct txn *t)
+{
+    return t->outer != nullptr || !list_is_empty(&t->views);
+}
+
 void txn_check_locks_by(struct txn *t,
                         struct status *(*check)(struct fiber *f, struct txn *t, void *ctx),
                         void *ctx)
@@ -121,6 +126,10 @@ struct rewrite_watch *txn_next_watch(const struct txn *t, const struct rewrite_w
 
 void txn_watch_read(struct txn *t, uint32_t table_id)
 {
+    struct table_use *use = txn_use_of(t, table_id);
+    if (use != nullptr) {
+        use->is_unread = false;
+    }
     for (struct rewrite_watch *w = txn_next_watch(t, NULL); w != NULL; w = txn_next_watch(t, w)) {
         w->is_read_after_insert |= w->has_inserts && w->writes.table_id == table_id;
     }

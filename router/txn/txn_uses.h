@@ -17,6 +17,7 @@ struct table_use {
     uint64_t gaps_stamp; /* schema/partition_gaps.h: changed_at + 1 at the first such read; or 0 */
     uint64_t own_fence;  /* the version at which this transaction has fenced it; or 0 */
     bool passes_own_fence; /* see txn_request_version() */
+    bool is_unread;        /* It is certain that no scan of its rows has been opened. */
 };
 
 /* They are sorted by id. The array is valid until the next txn_use_add(). */
@@ -42,6 +43,8 @@ uint64_t txn_use_same_index(const struct txn *t, const struct catalog *c, uint32
 uint64_t *txn_uses_revision(struct txn *t);
 /* Whether the present statement has run inner statements. */
 bool txn_has_run_inner(const struct txn *t);
+/* Whether a cursor or an enclosing statement may still open scans by a plan that it has begun with. */
+bool txn_has_unfinished_statement(const struct txn *t);
 /* C8: the commit calls each such `check`, and so does a move of the snapshot. It fails if a table lock may have been
  * lost, or a partition was attached. */
 void txn_check_locks_by(struct txn *t,

@@ -4,6 +4,7 @@
 usage: test_partition_snapshots.py     (SHERD_BIN names the directory of the binaries)
 """
 import io
+from concurrent.futures import ThreadPoolExecutor
 
 import psycopg2
 
@@ -94,6 +95,42 @@ def whole_row_checks(cluster):
             assert outcome == "23514", (change, row, outcome)
 
 
+def detach_beside_a_transaction(cluster):
+    """DETACH CONCURRENTLY waits only for the users that were there before it. A later one fails if it may know the rows that leave."""
+    early, late, ddl, control = (cluster.connect(1) for _ in range(4))
+    pid = ddl.get_backend_pid()
+    query(control, "CREATE TABLE keys (k int PRIMARY KEY); INSERT INTO keys VALUES (5)")
+    for before, expected in [
+            ("INSERT INTO ev VALUES (16)", [(2,)]), ("SELECT * FROM ev WHERE k = 15", [(1,)]),
+            ("UPDATE ev SET v = 1 WHERE k = 15; SELECT * FROM keys", [(1,)]),
+            ("INSERT INTO ev VALUES (6)", "40001"), ("SELECT * FROM ev WHERE k = 5", "40001"), ("SELECT count(*) FROM ev", "40001"),
+            ("SELECT * FROM ev WHERE k = 6", "40001"), ("DELETE FROM ev WHERE k = 5", "40001"),
+            ("SELECT * FROM keys JOIN ev USING (k)", "40001"), ("INSERT INTO ev VALUES (5) ON CONFLICT DO NOTHING", "40001"),
+            ("DECLARE c CURSOR FOR SELECT * FROM ev", "40001")]:
+        query(control, "CREATE TABLE ev (k int PRIMARY KEY, v int) PARTITION BY RANGE (k);"
+                       "CREATE TABLE past PARTITION OF ev FOR VALUES FROM (0) TO (10) PARTITION BY RANGE (k);"
+                       "CREATE TABLE past_rows PARTITION OF past DEFAULT;"
+                       "CREATE TABLE present PARTITION OF ev FOR VALUES FROM (10) TO (20); INSERT INTO ev VALUES (5), (15)")
+        query(early, "BEGIN READ ONLY; SELECT * FROM ev WHERE k = 15")
+        with ThreadPoolExecutor(1) as pool:
+            detach = pool.submit(query, ddl, "ALTER TABLE ev DETACH PARTITION past CONCURRENTLY")
+            while not query(control, "SELECT pg_blocking_pids(%s)", (pid,))[0][0]:
+                assert not detach.done()
+            query(late, "BEGIN ISOLATION LEVEL SERIALIZABLE;" + before)
+            query(early, "COMMIT")
+            while query(control, "SELECT relispartition FROM pg_class WHERE relname = 'past'") == [(True,)]:
+                pass
+            try:
+                outcome = query(late, "SELECT count(*) FROM ev WHERE k >= 10 AND k < 20")
+                query(late, "COMMIT")
+            except psycopg2.Error as e:
+                outcome = e.pgcode
+                query(late, "ROLLBACK")
+            detach.result()
+        assert outcome == expected, (before, outcome)
+        query(control, "DROP TABLE ev, past")
+
+
 def copy_after_a_schema_change(cluster):
     db = cluster.connect(1)
     query(db, "CREATE TABLE copied (k int)")
@@ -110,6 +147,7 @@ def main():
         moved_rows_are_found(cluster)
         schema_changes_of_the_reader(cluster)
         whole_row_checks(cluster)
+        detach_beside_a_transaction(cluster)
         copy_after_a_schema_change(cluster)
 
 
