@@ -4,6 +4,7 @@
  */
 #include "session_internal.h"
 #include "settings/backslash_quote.h"
+#include "stats/redact.h"
 #include "stats/usage.h"
 
 #include "catalog/table.h"
@@ -266,6 +267,14 @@ static bool is_weak_lock(const PgQuery__Node *n)
            n->lock_stmt->mode <= TABLE_ROW_EXCLUSIVE;
 }
 
+/* A SELECT is a schema change only with INTO. */
+static bool stores_query(const PgQuery__Node *n)
+{
+    return n->node_case == PG_QUERY__NODE__NODE_CREATE_TABLE_AS_STMT ||
+           n->node_case == PG_QUERY__NODE__NODE_SELECT_STMT ||
+           n->node_case == PG_QUERY__NODE__NODE_REFRESH_MAT_VIEW_STMT;
+}
+
 /* In the transaction of the block or one of its own, which is committed with it when nothing else
  * is in it. */
 static struct status *ddl_step(struct fiber *f, struct attempt *a)
@@ -273,6 +282,10 @@ static struct status *ddl_step(struct fiber *f, struct attempt *a)
     struct ddl *d = CONTAINER_OF(a, struct ddl, run);
     struct session *s = a->s;
     TRY(attempt_begin(f, a, NULL, false, NULL));
+    if (!a->is_alone && !a->is_inner && s->exported_snapshot == 0 &&
+        stores_query(parsed_node(d->parsed, d->i))) { /* Its query reserves like any other. */
+        txn_statement_shape(s->txn, redact_shape(parsed_text(d->parsed, d->i)));
+    }
     if (!is_weak_lock(parsed_node(d->parsed, d->i))) {
         TRY(site_need_writable(s->router, ddl_tag(d->parsed, d->i)));
     }

@@ -59,6 +59,18 @@ def first_transaction(c):
         expect(not waits(c, one, ["SELECT id FROM fresh WHERE id = 1"], two, "UPDATE fresh SET n = 3"), f"a wait with {setting}")
 
 
+def stored_queries(c):
+    one, two = c.connect(1), c.connect(2)
+    create(one, "source")
+    query(one, "CREATE MATERIALIZED VIEW summary AS TABLE source; CREATE UNIQUE INDEX ON summary (id)")
+    for store in ("CREATE TEMP TABLE staged ON COMMIT DROP AS TABLE source", "CREATE TABLE copied AS TABLE source",
+                  "SELECT * INTO selected FROM source", "REFRESH MATERIALIZED VIEW summary",
+                  "REFRESH MATERIALIZED VIEW CONCURRENTLY summary"):
+        expect(waits(c, one, [store], two, "UPDATE source SET n = n + 1 WHERE id = 1"), f"no write has waited for {store}")
+    expect(query(one, "SELECT copied.n, selected.n, summary.n FROM copied JOIN selected USING (id) JOIN summary USING (id) WHERE id = 1")
+           == [(1, 2, 4)], "the stored rows are not those before each write")
+
+
 def readers_stop_reserving(c):
     one, two = c.connect(1), c.connect(1)
     create(one, "shown")
@@ -191,8 +203,8 @@ def listed_with_remedies(c):
     expect(hidden == [(None, "<insufficient privilege>")], hidden)
 
 
-CASES = (first_transaction, readers_stop_reserving, other_tables_are_shared, snapshots_that_stay, slow_transactions, timeouts,
-         one_thread, listed_with_remedies, shared_and_kept)
+CASES = (first_transaction, stored_queries, readers_stop_reserving, other_tables_are_shared, snapshots_that_stay,
+         slow_transactions, timeouts, one_thread, listed_with_remedies, shared_and_kept)
 
 if __name__ == "__main__":
     with Cluster() as cluster:
