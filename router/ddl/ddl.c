@@ -774,7 +774,7 @@ struct status *ddl_execute(struct fiber *f, struct exec *x, const struct parsed 
             status_free(st);
             st = status_new(CONFLICT, "the schema was changed by another session");
         }
-        if (st == NULL || st->code != STATUS_CONFLICT || d.has_rows ||
+        if (st == NULL || st->code != STATUS_CONFLICT || d.has_rows || txn_has_failed(x->txn) ||
             strcmp(st->sqlstate, "40P01") == 0) { /* ends only when this one's locks go */
             break;
         }

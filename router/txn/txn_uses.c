@@ -77,6 +77,11 @@ bool txn_has_unfinished_statement(const struct txn *t)
     return t->outer != nullptr || !list_is_empty(&t->views);
 }
 
+bool txn_has_failed(const struct txn *t)
+{
+    return t->state == TXN_FAILED;
+}
+
 void txn_check_locks_by(struct txn *t,
                         struct status *(*check)(struct fiber *f, struct txn *t, void *ctx),
                         void *ctx)

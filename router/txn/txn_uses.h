@@ -45,6 +45,8 @@ uint64_t *txn_uses_revision(struct txn *t);
 bool txn_has_run_inner(const struct txn *t);
 /* Whether a cursor or an enclosing statement may still open scans by a plan that it has begun with. */
 bool txn_has_unfinished_statement(const struct txn *t);
+/* Whether only a rollback is left. */
+bool txn_has_failed(const struct txn *t);
 /* C8: the commit calls each such `check`, and so does a move of the snapshot. It fails if a table lock may have been
  * lost, or a partition was attached. */
 void txn_check_locks_by(struct txn *t,

@@ -505,7 +505,12 @@ struct status *txn_may_write(const struct txn *t)
     if (t->options.read_only || t->options.as_of != 0) {
         return status_sql(INVALID, "25006", "cannot execute a write in a read-only transaction");
     }
-    return t->state == TXN_ACTIVE ? NULL : status_new(CONFLICT, "the transaction has failed");
+    if (t->state != TXN_ACTIVE) {
+        return status_hint(status_new(CONFLICT, "could not serialize access: an earlier conflict "
+                                                "has ended the transaction"),
+                           "Roll back the whole transaction, and run it again.");
+    }
+    return NULL;
 }
 
 /* One shard has refused an op and done nothing of its request; what the others, and earlier

@@ -5,6 +5,7 @@
 #include "base/scoped.h"
 #include "catalog/acl.h"
 #include "exec/write/exclusion.h"
+#include "schema/schema_txn.h"
 #include "session/identity.h"
 #include "session/session_internal.h"
 #include "sql/codec.h"
@@ -103,11 +104,16 @@ struct status *conflict_report(struct session *s, struct status *st)
     txn_learn_from(s->router, x->lost);
     struct catalog *c = session_catalog(s);
     const Sherd__V1__TableDesc *t = table_of(c, x);
+    bool is_altered = t != NULL && s->schema != NULL && schema_has_changed(s->schema, t->id);
     if (t != NULL) {
         usage_conflict(s->router, t, false);
         st = add_detail(s, c, t, st);
     }
     catalog_unref(c);
+    if (is_altered) { /* Row locks would deadlock with the writers that the change waits for. */
+        return status_hint(st, "A transaction that reads a table and then changes its definition "
+                               "should begin with LOCK TABLE, or use READ COMMITTED.");
+    }
     return status_hint(st,
                        "Run the transaction again. To wait for other transactions instead, read "
                        "such rows with FOR UPDATE, or use READ COMMITTED "

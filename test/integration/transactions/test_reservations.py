@@ -71,6 +71,22 @@ def stored_queries(c):
            == [(1, 2, 4)], "the stored rows are not those before each write")
 
 
+def change_after_a_read(c):
+    """The schema change waits for the writer, which therefore passes the reservation."""
+    one, two = c.connect(1), c.connect(2)
+    create(one, "altered")
+    read, write, change = "SELECT sum(n) FROM altered", "UPDATE altered SET n = n + 1", "ALTER TABLE altered ADD c int"
+    query(one, f"BEGIN ISOLATION LEVEL SERIALIZABLE; {read}")
+    query(two, write)
+    try:
+        query(one, change)
+        expect(False, "a change has succeeded in a transaction that cannot commit")
+    except psycopg2.errors.SerializationFailure as e:
+        expect('"altered"' in e.diag.message_detail and "LOCK TABLE" in e.diag.message_hint, e)
+    query(one, "ROLLBACK")
+    expect(waits(c, one, ["LOCK TABLE altered", read, change, "UPDATE altered SET c = n"], two, write), "the write has not waited")
+
+
 def readers_stop_reserving(c):
     one, two = c.connect(1), c.connect(1)
     create(one, "shown")
@@ -203,7 +219,7 @@ def listed_with_remedies(c):
     expect(hidden == [(None, "<insufficient privilege>")], hidden)
 
 
-CASES = (first_transaction, stored_queries, readers_stop_reserving, other_tables_are_shared, snapshots_that_stay,
+CASES = (first_transaction, stored_queries, change_after_a_read, readers_stop_reserving, other_tables_are_shared, snapshots_that_stay,
          slow_transactions, timeouts, one_thread, listed_with_remedies, shared_and_kept)
 
 if __name__ == "__main__":
