@@ -62,8 +62,6 @@ static struct status *plan_tables(struct ddl *d, const Sherd__V1__TableDesc *t,
             fresh->hash_buckets = wanted->hash_buckets;
             fresh->colocate_index = wanted->next_index_id;
         } else {
-            ddl_notice(d, "table \"%s\" is no longer co-located with table \"%s\"", fresh->name,
-                       t->name);
             colocation_leave(d, fresh);
         }
         for (size_t k = 0; k < fresh->n_indexes; k++) {
@@ -257,6 +255,16 @@ static struct status *see_end(struct ddl *d, struct active_job *job)
     return st;
 }
 
+static void tell_of_leaving_guests(struct ddl *d, const struct move *m)
+{
+    for (int i = 1; i < m->n; i++) {
+        if (m->v[i].fresh->colocate_with == 0) {
+            ddl_notice(d, "table \"%s\" is no longer co-located with table \"%s\"",
+                       m->v[i].old->name, m->v[0].old->name);
+        }
+    }
+}
+
 struct status *move_table(struct ddl *d, const Sherd__V1__TableDesc *t,
                           const Sherd__V1__TableDesc *wanted)
 {
@@ -292,6 +300,7 @@ struct status *move_table(struct ddl *d, const Sherd__V1__TableDesc *t,
         job->move->role = authority_role(d->permit->by);
     }
     TRY(job_create(d, job, &run));
+    tell_of_leaving_guests(d, &m); /* not before a wait, after which the statement begins anew */
     SCOPED_PROGRESS(progress);
     progress_begin(&progress, d->router, d->f, STEP_KIND(MOVE), t->id);
     progress.step.job_id = run->held.job_id;
@@ -379,6 +388,7 @@ struct status *move_dry_run(struct ddl *d, const Sherd__V1__TableDesc *t,
         return NULL;
     }
     TRY(plan_tables(d, t, wanted, &m));
+    tell_of_leaving_guests(d, &m);
     for (int i = 0; i < m.n; i++) {
         TRY(count_table(d, &m.v[i], buckets));
     }
