@@ -881,6 +881,7 @@ static struct status *plan_objects(struct ddl *d, const struct restore_wish *wis
     TRY(wish->level == LEVEL_TABLE ? place_tables(p) : NULL);
     TRY(wish->request != NULL ? branch_copy_access(p) : NULL);
     TRY(wish->is_branch ? branch_inherit_rule(p) : NULL);
+    schedules_note_original(p);
     return schedules_pause(p);
 }
 

@@ -23,6 +23,7 @@
 #include "base/turn.h"
 #include "catalog/fields.h"
 #include "ddl/access/role_names.h"
+#include "ddl/cron_keys.h"
 #include "ddl/type/type.h"
 #include "metadata/bases.h"
 #include "metadata/key_kinds.h"
@@ -33,6 +34,7 @@
 #include "schema/ranges.h"
 #include "schema/references.h"
 #include "schema/schema_job.h"
+#include "session/job_roles.h"
 
 const Sherd__V1__TableDesc *restore_fresh_table(const struct restore *x, size_t i, struct arena *a)
 {
@@ -187,6 +189,9 @@ static struct status *check_roles(struct ddl *d, const struct restore *x)
         }
         ddl_compare(d, slice_str(arena_printf(d->a, "role/%s", name)));
     }
+    if (plan->checks_jobs) { /* for rule 2 of session/job_roles.h */
+        ddl_put_bytes(d, slice_str(CRON_KEY_CHANGED), slice_str("1"));
+    }
     role_names_note_write(d);
     return NULL;
 }
@@ -223,6 +228,17 @@ static void list_if_definable(struct buf *ids, struct slice key)
     }
 }
 
+/* A role that comes back takes a name, of which a former role may have left pg_cron jobs. */
+static struct status *clear_if_new_role(struct ddl *d, struct slice key)
+{
+    const struct key_info *k = key_info_of(key);
+    if (k->kind != KEY_KIND_ROLE || meta_get(d->router->meta, key, NULL, NULL)) {
+        return NULL;
+    }
+    const char *name = arena_strndup(d->a, key.data + k->prefix.len, key.len - k->prefix.len);
+    return job_roles_clear_name(d->f, d->router, NULL, name, &d->change);
+}
+
 /* Adds a part of the planned change to d, in the form in which it is published. The ids of its tables,
  * types and routines are appended to `defined`. */
 static struct status *add_part(struct ddl *d, const struct restore *x,
@@ -247,6 +263,7 @@ static struct status *add_part(struct ddl *d, const struct restore *x,
             continue;
         }
         list_if_definable(defined, key);
+        TRY(clear_if_new_role(d, key));
         if (!slice_has_prefix(key, slice_str("table/"))) {
             ddl_put_bytes(d, key, arena_copy(d->a, pb_slice(part->puts[i]->value)));
             continue;

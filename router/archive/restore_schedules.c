@@ -7,6 +7,7 @@
 #include "catalog/names.h"
 #include "catalog/row_ttl.h"
 #include "cron/cron.h"
+#include "ddl/cron_keys.h"
 
 #include <strings.h>
 
@@ -98,6 +99,52 @@ struct status *schedules_pause(struct planning *p)
     return NULL;
 }
 
+/* ---- copies ---- */
+
+static bool has_pg_cron(const struct planning *p, const struct object *db)
+{
+    EACH_OBJECT(o, p)
+    {
+        if (o->kind == KIND_EXTENSION && o->database_id == db->id &&
+            strcmp(o->name, "pg_cron") == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void add_option(struct arena *a, Sherd__V1__TableDesc *t, char *option)
+{
+    char **options = ARENA_ARRAY(a, char *, t->n_options + 1);
+    size_t count = 0;
+    for (size_t i = 0; i < t->n_options; i++) {
+        if (strcmp(t->options[i], option) != 0) {
+            options[count++] = t->options[i];
+        }
+    }
+    options[count++] = option;
+    t->options = options;
+    t->n_options = count;
+}
+
+void schedules_note_original(struct planning *p)
+{
+    EACH_OBJECT(o, p)
+    {
+        if (p->wish->level != LEVEL_DATABASE || !o->is_taken || o->kind != KIND_TABLE ||
+            strcmp(o->name, "job") != 0) {
+            continue;
+        }
+        const struct object *schema = object_with(p, o->schema_id);
+        const struct object *db = object_with(p, o->database_id);
+        if (schema != NULL && strcmp(schema->name, "cron") == 0 && db != NULL &&
+            strcmp(db->name, db->database->name) != 0 && has_pg_cron(p, db)) {
+            add_option(p->d->a, object_table(o),
+                       arena_printf(p->d->a, CRON_COPIED_FROM "=%s", db->name));
+        }
+    }
+}
+
 /* ---- naming ---- */
 
 struct announcement {
@@ -154,7 +201,7 @@ static void announce_database(const struct announcement *x, const Sherd__V1__Dat
         job_notice(
             x->run->active,
             status_hint(
-                NOTICE("the scheduled jobs and row TTLs of database \"%s\" are paused", db->name),
+                NOTICE("any scheduled jobs and row TTLs of database \"%s\" are paused", db->name),
                 "To start them, run ALTER %s%s RESET " PAUSE_JOBS_SETTING ".",
                 is_own ? "DATABASE " : "SYSTEM", is_own ? quote_name(x->arena, db->name) : ""));
     } else if (catalog_extension(x->catalog, db->id, "pg_cron") != NULL &&

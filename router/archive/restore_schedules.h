@@ -11,6 +11,9 @@
  * calls for it. The objects must have their new ids. */
 struct status *schedules_pause(struct planning *p) STATUS_MUST_CHECK;
 
+/* Notes in the cron.job of a database that gets another name which name it had (CRON_COPIED_FROM). */
+void schedules_note_original(struct planning *p);
+
 /* Adds "name=value" to the settings that a restored database, given by its new id, will have. */
 struct status *plan_set_for_database(struct planning *p, uint32_t database_id,
                                      const char *setting) STATUS_MUST_CHECK;

@@ -6,32 +6,20 @@
 #include "catalog/extensions/cron_members.h"
 #include "catalog/extensions/cron_pattern.h"
 #include "catalog/objects.h"
+#include "ddl/cron_log.h"
 #include "metadata/cluster_time.h"
 #include "metadata/site_status.h"
 #include "session/internal.h"
+#include "session/job_roles.h"
 #include "sql/datetime.h"
 
 #include <xxhash.h>
 
 #include <inttypes.h>
+#include <stdlib.h>
 
 #define CLOSING_MS 1000 /* for the last row of a run while the node stops */
 #define MESSAGE_CHARS 4000
-
-/* A dump loads its jobs first, then their runs, and sets the sequences last. So a new run takes an id
- * above those of all others. If there are none yet and the sequence of jobs is behind, a dump is being
- * loaded, and the clock gives an id above those that are still to come. */
-#define NEW_RUN_ID                                                                                 \
-    "greatest(nextval('cron.runid_seq'), row_number() OVER () + coalesce("                         \
-    "(SELECT runid FROM cron.job_run_details ORDER BY runid DESC LIMIT 1), "                       \
-    "(SELECT (extract(epoch FROM now()) * 1000)::bigint FROM cron.jobid_seq "                      \
-    "WHERE last_value - (NOT is_called)::int < (SELECT max(jobid) FROM cron.job)), 0))"
-
-/* Logs a failure for each job of the FROM clause that follows. $1 is the message. */
-#define LOG_FAILURE                                                                                \
-    "INSERT INTO cron.job_run_details (jobid, runid, database, username, command, status, "        \
-    "return_message, start_time, end_time) SELECT jobid, " NEW_RUN_ID ", database, username, "     \
-    "command, 'failed', $1, now(), now() "
 
 /* ---- the scheduler's own session ---- */
 
@@ -132,16 +120,13 @@ static struct slice source_stamp(struct router *r, const struct catalog *c, stru
 
 #define ROLE_IS_GONE " WHERE active AND username NOT IN (SELECT rolname::text FROM pg_roles)"
 #define IS_THIS_JOB " WHERE active AND jobid = $2 AND username = $3"
-#define DEACTIVATE(where)                                                                          \
-    "WITH j AS (UPDATE cron.job SET active = false" where " RETURNING *) " LOG_FAILURE "FROM j"
 
 /* A job names its role, so it would run as the next role that gets the name of a dropped or renamed one. */
 static struct status *deactivate_ownerless(struct fiber *f, struct router *r, struct internal *own)
 {
     SCOPED_ARENA(a);
     struct internal_result found;
-    struct internal_value why =
-        internal_text("the job was deactivated because its role no longer exists");
+    struct internal_value why = internal_text(ROLE_IS_GONE_MESSAGE);
     struct cron_records all = cron_records(r, a);
     for (int i = 0; i < all.n; i++) {
         if (has_lost_role(r, all.v[i])) {
@@ -186,6 +171,25 @@ static struct status *log_bad_schedule(struct fiber *f, struct internal *own, in
     return internal_script(f, own, "COMMIT");
 }
 
+/* This waits until the jobs can run, because a copy is often renamed before that, and a branch should not
+ * differ from its parent. The lock lets only one router do it. */
+static struct status *move_jobs_to_copy(struct fiber *f, const struct catalog *c,
+                                        struct internal *own)
+{
+    static const char move[] =
+        "BEGIN; LOCK cron.job; UPDATE cron.job SET database = current_database() "
+        "WHERE '" CRON_COPIED_FROM "=' || database IN "
+        "(SELECT unnest(reloptions) FROM pg_class WHERE oid = 'cron.job'::regclass); "
+        "ALTER TABLE cron.job RESET (" CRON_COPIED_FROM "); COMMIT";
+    const Sherd__V1__TableDesc *t = cron_job_table(c);
+    for (size_t i = 0; i < t->n_options && !cron_is_paused(c, t->database_id); i++) {
+        if (slice_has_prefix(slice_str(t->options[i]), slice_str(CRON_COPIED_FROM "="))) {
+            return internal_script(f, own, move);
+        }
+    }
+    return NULL;
+}
+
 static struct status *read_jobs(struct fiber *f, const struct catalog *c, struct internal *own,
                                 struct arena *a, struct cron_jobs *out)
 {
@@ -195,6 +199,7 @@ static struct status *read_jobs(struct fiber *f, const struct catalog *c, struct
         .sql =
             "SELECT jobid::bigint, left(jobname, 100), left(schedule, 1000), left(database, 100), "
             "left(username, 100) FROM cron.job WHERE active ORDER BY jobid < 0, jobid"};
+    TRY(move_jobs_to_copy(f, c, own));
     TRY(internal_run(f, own, active, a, &rows));
     if (rows.is_cut) {
         return status_new(LIMIT, "cron.job has more than %zu active jobs", rows.row_count);
@@ -290,6 +295,43 @@ static struct status *end_runs_of_other_site(struct fiber *f, struct router *r,
         a, &none);
 }
 
+/* The stamp begins with this once all nodes keep the rules of session/job_roles.h. */
+#define GUARDED "guarded "
+
+static struct slice with_guard(struct router *r, struct arena *a, struct slice stamp)
+{
+    return stamp.len > 0 && version_has(meta_version(r->meta), FEATURE_ROLE_IDS)
+               ? arena_concat(a, slice_str(GUARDED), stamp)
+               : stamp;
+}
+
+/* Earlier releases let a name pass on while a job of it was active. Only the records tell which role such a
+ * job means, so the jobs of all other tables are deactivated, once. `was` is the stamp of the records. */
+static struct status *deactivate_unguarded(struct fiber *f, struct router *r,
+                                           const struct catalog *c, struct slice was)
+{
+    if (was.len == 0 || slice_has_prefix(was, slice_str(GUARDED)) ||
+        !version_has(meta_version(r->meta), FEATURE_ROLE_IDS)) {
+        return NULL;
+    }
+    SCOPED_ARENA(a);
+    const Sherd__V1__TableDesc *recorded =
+        slice_eq(was, slice_str(CRON_UNFINISHED))
+            ? cron_job_table(c)
+            : catalog_table_by_id(c,
+                                  (uint32_t)strtoul(arena_strndup(a, was.data, was.len), NULL, 10));
+    struct database_list all = databases_of(c, a);
+    for (int i = 0; i < all.n; i++) {
+        const Sherd__V1__TableDesc *t = cron_job_table_in(c, all.v[i]);
+        if (t != NULL && (recorded == NULL || t->id != recorded->id)) {
+            TRY(job_roles_deactivate_all(f, r, c, t,
+                                         "the job was deactivated by the upgrade, because the name "
+                                         "of its role may have passed to another role"));
+        }
+    }
+    return NULL;
+}
+
 struct status *jobs_synchronize(struct fiber *f, struct router *r)
 {
     SCOPED_ARENA(a);
@@ -298,7 +340,7 @@ struct status *jobs_synchronize(struct fiber *f, struct router *r)
     change_init(&change, a);
     const Sherd__V1__TableDesc *t = cron_job_table(c);
     struct slice key = slice_str(CRON_KEY_SYNCED), was = slice_str("");
-    struct slice stamp = source_stamp(r, c, &change);
+    struct slice stamp = with_guard(r, a, source_stamp(r, c, &change));
     uint64_t revision = 0;
     (void)meta_get(r->meta, key, &was, &revision);
     if (slice_eq(was, stamp) && !has_unreadable_record(r, a)) {
@@ -306,6 +348,7 @@ struct status *jobs_synchronize(struct fiber *f, struct router *r)
     }
     bool is_first = was.len == 0;
     change_compare(&change, key, revision);
+    TRY(deactivate_unguarded(f, r, c, was));
     struct cron_records wanted = {0};
     if (t != NULL) {
         struct internal *own = NULL;
@@ -321,7 +364,7 @@ struct status *jobs_synchronize(struct fiber *f, struct router *r)
         change_delete(&change, key);
         change_delete(&change, slice_str(CRON_KEY_CHANGED));
     } else {
-        change_put(&change, key, is_whole ? stamp : slice_str(CRON_UNFINISHED));
+        change_put(&change, key, is_whole ? stamp : with_guard(r, a, slice_str(CRON_UNFINISHED)));
     }
     return meta_commit(f, r->meta, &change.txn, NULL);
 }

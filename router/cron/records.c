@@ -235,7 +235,8 @@ static bool note_key(void *ctx, struct slice key, struct slice value, uint64_t r
         ttls = concerns_ttl(c, key, value);
         jobs = has_keys(c->router, CRON_KEY_SYNCED);
     } else if (meta_key_has(key, "access/") || meta_key_has(key, "db/") ||
-               meta_key_has(key, "role/") || meta_key_has(key, "schema/")) {
+               meta_key_has(key, "role/") || meta_key_has(key, "schema/") ||
+               meta_key_has(key, "setting/cluster_version")) {
         ttls = meta_key_has(key, "access/") && has_keys(c->router, CRON_PREFIX_RECORD);
         jobs = has_keys(c->router, CRON_KEY_SYNCED);
     }

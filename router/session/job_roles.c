@@ -8,6 +8,7 @@
 #include "catalog/extensions/cron_members.h"
 #include "catalog/objects.h"
 #include "ddl/cron_keys.h"
+#include "ddl/cron_log.h"
 #include "internal.h"
 #include "schema/change.h"
 #include "schema/schema_log.h"
@@ -16,7 +17,7 @@
 
 #include "base/scoped.h"
 
-enum { NAME_OFFSET = 5, BINDING_WAIT_MS = 60000, BINDING_POLL_MS = 50 };
+enum { NAME_OFFSET = 5, LOCK_WAIT_MS = 60000 };
 
 /* ---- transactions that change jobs ---- */
 
@@ -98,84 +99,53 @@ static struct status *check_notes(struct session *s, struct slice notes, struct 
 
 /* ---- transactions that give names to roles ---- */
 
-static struct status *find_unbound_job(struct fiber *f, struct router *r, const char *name,
-                                       bool *out_is_found)
-{
-    TRY(meta_refresh(f, r->meta));
-    SCOPED_ARENA(a);
-    SCOPED_CATALOG(c, r);
-    const Sherd__V1__TableDesc *jobs = cron_job_table(c);
-    struct slice stamp = slice_str("");
-    uint64_t changed = 0, synced = 0;
-    *out_is_found = false;
-    (void)meta_get(r->meta, slice_str(CRON_KEY_CHANGED), NULL, &changed);
-    (void)meta_get(r->meta, slice_str(CRON_KEY_SYNCED), &stamp, &synced);
-    if (jobs == NULL || (synced >= changed && !slice_eq(stamp, slice_str(CRON_UNFINISHED)))) {
-        return NULL;
-    }
-    struct internal *own = NULL;
-    struct internal_result found = {0};
-    struct internal_login login = {OWNER_OF(c, jobs), cron_database(c)->name, CRON_SCHEDULER, true};
-    TRY(internal_open(f, r, login, &own));
-    struct status *st =
-        internal_run(f, own,
-                     INTERNAL_SQL("SELECT 1 FROM cron.job WHERE active AND username = $1 LIMIT 1",
-                                  internal_text(name)),
-                     a, &found);
-    internal_close(f, own);
-    *out_is_found = found.row_count > 0;
-    return st;
-}
+/* The jobs of one table that are about to lose their role. */
+struct clearing {
+    const char *name; /* of the role; NULL: all jobs */
+    const char *why; /* for the log of those that are deactivated; NULL: they are refused instead */
+};
 
-/* The wait is bounded, because the scheduler may itself be waiting for a lock of this transaction. */
-static struct status *await_binding(struct fiber *f, struct router *r, const char *name)
-{
-    for (int waited_ms = 0; waited_ms < BINDING_WAIT_MS; waited_ms += BINDING_POLL_MS) {
-        bool is_unbound = false;
-        TRY(find_unbound_job(f, r, name, &is_unbound));
-        if (!is_unbound) {
-            return NULL;
-        }
-        TRY(fiber_sleep(f, ms_to_ns(BINDING_POLL_MS)));
-    }
-    return status_hint(
-        status_sql(INVALID, "55006", "a former role \"%s\" still has pg_cron jobs", name),
-        "Unschedule them in a transaction of their own, and try again.");
-}
-
-#define IS_OF_NAME " WHERE active AND username = $1"
+#define IS_CLEARED " WHERE active AND username = coalesce($2, username)"
 
 /* The timeout ends a wait for a lock of the transaction that gives the name. */
-static struct status *deactivate_in(struct fiber *f, struct internal *own, const char *name)
+static struct status *clear_in(struct fiber *f, struct internal *own, struct clearing x,
+                               bool *out_is_refused)
 {
-    static const char deactivate[] =
-        "WITH j AS (UPDATE cron.job SET active = false" IS_OF_NAME " RETURNING *) "
-        "INSERT INTO cron.job_run_details (jobid, database, username, command, status, "
-        "return_message, start_time, end_time) SELECT jobid, database, username, command, "
-        "'failed', "
-        "'the job was deactivated because its role no longer exists', now(), now() FROM j "
-        "ON CONFLICT DO NOTHING";
     SCOPED_ARENA(a);
     struct internal_result found = {0};
-    TRY(internal_script(f, own, arena_printf(a, "SET lock_timeout = %d", BINDING_WAIT_MS)));
-    TRY(internal_run(f, own, INTERNAL_SQL("SELECT 1 FROM cron.job" IS_OF_NAME, internal_text(name)),
-                     a, &found));
-    if (found.row_count == 0) {
+    struct internal_value params[] = {
+        internal_text(x.why != NULL ? x.why : ""),
+        x.name != NULL ? internal_text(x.name) : (struct internal_value){TYPE_TEXT, DATUM_NULL}};
+    struct internal_statement statement = {
+        .sql = "SELECT $1 FROM cron.job" IS_CLEARED " LIMIT 1", .params = params, .param_count = 2};
+    TRY(internal_script(f, own, arena_printf(a, "SET lock_timeout = %d", LOCK_WAIT_MS)));
+    TRY(internal_run(f, own, statement, a, &found));
+    *out_is_refused = found.row_count > 0 && x.why == NULL;
+    if (found.row_count == 0 || *out_is_refused) {
         return NULL;
     }
-    return internal_run(f, own, INTERNAL_SQL(deactivate, internal_text(name)), a, &found);
+    statement.sql = DEACTIVATE(IS_CLEARED);
+    return internal_run(f, own, statement, a, &found);
 }
 
-/* Rule 3, for one database. */
-static struct status *deactivate_dormant(struct fiber *f, struct router *r, const struct catalog *c,
-                                         const Sherd__V1__TableDesc *jobs, const char *name)
+static struct status *clear_jobs(struct fiber *f, struct router *r, const struct catalog *c,
+                                 const Sherd__V1__TableDesc *jobs, struct clearing x)
 {
     const char *database = catalog_database_by_id(c, jobs->database_id)->name;
     struct internal_login login = {OWNER_OF(c, jobs), database, CRON_SCHEDULER, true};
     struct internal *own = NULL;
+    bool is_refused = false;
     struct status *st = internal_open(f, r, login, &own);
-    st = st != NULL ? st : deactivate_in(f, own, name);
+    st = st != NULL ? st : clear_in(f, own, x, &is_refused);
     internal_close(f, own);
+    if (is_refused) {
+        return status_hint(
+            status_sql(INVALID, "55006",
+                       "the name of role \"%s\" cannot pass to another role, because it has active "
+                       "pg_cron jobs in database \"%s\"",
+                       x.name, database),
+            "Commit the DROP ROLE or the rename first. Its jobs are then deactivated.");
+    }
     SCOPED_CATALOG(now, r);
     if (st == NULL || catalog_table_by_id(now, jobs->id) == NULL) {
         status_free(st);
@@ -184,30 +154,41 @@ static struct status *deactivate_dormant(struct fiber *f, struct router *r, cons
     return status_wrap(st, "could not check the pg_cron jobs of database \"%s\"", database);
 }
 
-/* is_taken: another role has the name, and can schedule jobs until this commit. */
-static struct status *clear_name(struct fiber *f, struct session *s,
-                                 const struct catalog *committed, const char *name, bool is_taken,
-                                 struct change *change)
+struct status *job_roles_deactivate_all(struct fiber *f, struct router *r, const struct catalog *c,
+                                        const Sherd__V1__TableDesc *jobs, const char *why)
 {
-    struct database_list all = databases_of(committed, change->a);
-    const Sherd__V1__TableDesc *in_force = cron_job_table(committed);
-    uint64_t changed = 0;
-    bool has_any = false;
-    if (is_taken) {
-        TRY(meta_refresh(f, s->router->meta));
-        (void)meta_get(s->router->meta, slice_str(CRON_KEY_CHANGED), NULL, &changed);
-    }
-    for (int i = 0; i < all.n; i++) {
-        const Sherd__V1__TableDesc *jobs = cron_job_table_in(committed, all.v[i]);
-        if (jobs != NULL && !schema_owns(s->schema, jobs->id)) {
-            has_any = true;
-            TRY(in_force != NULL && jobs->id == in_force->id
-                    ? await_binding(f, s->router, name)
-                    : deactivate_dormant(f, s->router, committed, jobs, name));
+    return clear_jobs(f, r, c, jobs, (struct clearing){.why = why});
+}
+
+/* The comparison fails if a job or a copy of cron.job is committed after the names have been cleared. */
+static struct status *guard_names(struct fiber *f, struct router *r, struct change *change)
+{
+    struct slice key = slice_str(CRON_KEY_CHANGED);
+    for (size_t i = 0; i < change->txn.n_compares; i++) {
+        if (slice_eq(pb_slice(change->txn.compares[i]->key), key)) {
+            return NULL;
         }
     }
-    if (has_any && is_taken) {
-        change_compare(change, slice_str(CRON_KEY_CHANGED), changed);
+    uint64_t changed = 0;
+    TRY(meta_refresh(f, r->meta));
+    (void)meta_get(r->meta, key, NULL, &changed);
+    change_compare(change, key, changed);
+    return NULL;
+}
+
+struct status *job_roles_clear_name(struct fiber *f, struct router *r, struct schema_txn *own,
+                                    const char *name, struct change *change)
+{
+    TRY(guard_names(f, r, change));
+    SCOPED_CATALOG(c, r);
+    bool is_free = catalog_role(c, slice_str(name)) == NULL;
+    struct clearing x = {.name = name, .why = is_free ? ROLE_IS_GONE_MESSAGE : NULL};
+    struct database_list all = databases_of(c, change->a);
+    for (int i = 0; i < all.n; i++) {
+        const Sherd__V1__TableDesc *jobs = cron_job_table_in(c, all.v[i]);
+        if (jobs != NULL && (own == NULL || !schema_owns(own, jobs->id))) {
+            TRY(clear_jobs(f, r, c, jobs, x));
+        }
     }
     return NULL;
 }
@@ -221,7 +202,7 @@ static struct status *check_new_names(struct fiber *f, struct session *s, struct
         TRY(pb_unpack(&sherd__v1__role_desc__descriptor, change->a, value, (void **)&role));
         const Sherd__V1__RoleDesc *former = catalog_role(committed, slice_str(role->name));
         if (former == NULL || former->oid != role->oid) {
-            TRY(clear_name(f, s, committed, role->name, former != NULL, change));
+            TRY(job_roles_clear_name(f, s->router, s->schema, role->name, change));
         }
     }
     return NULL;

@@ -30,7 +30,7 @@ INSERT INTO kept VALUES (1, '2000-01-01');
 """
 STARTED_TTL = 'started the row TTL of table public.visits in database "{}", with the schedule "1 second"'
 STARTED_JOB = 'started pg_cron job 1 "payout" in database "shop", with the schedule "1 second"'
-PAUSED = 'the scheduled jobs and row TTLs of database "{0}" are paused', "ALTER DATABASE {0} RESET sherd.pause_jobs"
+PAUSED = 'any scheduled jobs and row TTLs of database "{0}" are paused', "ALTER DATABASE {0} RESET sherd.pause_jobs"
 
 
 def notices_of(db, sql):

@@ -406,13 +406,22 @@ def jobs_of_renamed_roles(a, _):
     url = backup(db, "DATABASE timed")
     query(db, "CREATE DATABASE timed_before TEMPLATE timed")
     moment = one(db, "SELECT sherd_snapshot()")
-    query(db, "ALTER ROLE early RENAME TO earlier; CREATE USER early SUPERUSER; DROP ROLE leaves")
-    query(db, "CREATE USER leaves")
+    refused(db, "ALTER ROLE early RENAME TO earlier; CREATE USER early", "55006", "active pg_cron jobs")
+    same([(3,)], query(a.connect("timed_before"), "SELECT count(*) FROM cron.job WHERE active"))
+    query(db, "ALTER ROLE early RENAME TO earlier; DROP ROLE leaves")
+    query(db, "CREATE USER early SUPERUSER; CREATE USER leaves")
+    query(db, "CREATE DATABASE timed_after TEMPLATE timed")
     expect_text(said(db, f"CREATE DATABASE timed_past TEMPLATE timed AS_OF {moment}"), "jobs that were deactivated")
     expect_text(said(db, f"RESTORE DATABASE timed AS timed_back FROM {url}"), "jobs that were deactivated")
-    for name in "timed_before", "timed_past", "timed_back":
+    for name in "timed_before", "timed_after", "timed_past", "timed_back":
         same([("stays",)], query(a.connect(name), "SELECT username FROM cron.job WHERE active"))
         query(db, f"DROP DATABASE {name} WITH (FORCE)")
+    query(db, "CREATE DATABASE timed_idle TEMPLATE timed")
+    url = backup(db, "CLUSTER")
+    query(db, "DROP ROLE stays")
+    query(db, f"RESTORE ROLE stays FROM {url}")  # It could as well be a namesake from another cluster.
+    same([], query(a.connect("timed_idle"), "SELECT username FROM cron.job WHERE active"))
+    query(db, "DROP DATABASE timed_idle WITH (FORCE)")
     query(db, "DROP EXTENSION pg_cron")
 
 

@@ -136,9 +136,9 @@ def uncommitted_jobs(c, db):
         gives(db, "DELETE FROM cron.job RETURNING active", (False,))
 
     query(db, "BEGIN; DROP ROLE ed; CREATE USER ed")
-    (job,), = query(as_role(c, "ed"), add)
-    query(db, "COMMIT")
-    is_deactivated(job)
+    query(as_role(c, "ed"), add)
+    refused(db, "COMMIT", "55006", "active pg_cron jobs")
+    gives(db, "DELETE FROM cron.job RETURNING active", (True,))
     (job,), = query(author, f"BEGIN; {add}")
     query(db, "DROP ROLE ed, edwin; ALTER ROLE dee CREATEDB")  # No name has passed on, so the job commits.
     query(author, "COMMIT")
@@ -158,13 +158,16 @@ def lost_roles(c):
     query(db, "CREATE USER ed")
     jobs.append(schedule(as_role(c, "ed"), "1 second", "SELECT"))
     ran(db, jobs[-1])
-    query(db, "DROP ROLE cy; ALTER ROLE di RENAME TO dee; ALTER ROLE ed RENAME TO eddy; CREATE USER ed SUPERUSER")
+    query(db, "DROP ROLE cy; ALTER ROLE di RENAME TO dee; ALTER ROLE ed RENAME TO eddy")
+    query(db, "CREATE USER ed SUPERUSER")
+    gives(db, "SELECT 1 FROM cron.job WHERE active AND username = 'ed'")  # at once, or a copy would have it
     for job in jobs:
         expect_text(ran(db, job, "status = 'failed' AND job_pid IS NULL")[1], "its role no longer exists")
     gives(db, "DELETE FROM cron.job RETURNING active", (False,), (False,), (False,))
     for release in "DROP ROLE ed", "ALTER ROLE ed RENAME TO edgar":  # before the scheduler has read the job
         job = schedule(as_role(c, "ed"), "1 second", "SELECT")
-        query(db, f"{release}; CREATE USER ed")
+        query(db, release)
+        query(db, "CREATE USER ed")
         expect_text(ran(db, job, "status = 'failed' AND job_pid IS NULL")[1], "its role no longer exists")
         gives(db, "DELETE FROM cron.job RETURNING active", (False,))
     uncommitted_jobs(c, db)
@@ -361,6 +364,37 @@ def copies(c):
     query(db, "SELECT cron.unschedule('where')")
 
 
+def jobs_of_copies(c):
+    """The jobs that ran in the original run in the copy, under the name that it has by then."""
+    db = c.connect()
+    query(db, "CREATE DATABASE app")
+    query(db, "ALTER SYSTEM SET cron.database_name = app")
+    with contextlib.closing(c.connect(database="app")) as app:
+        query(app, "CREATE EXTENSION pg_cron; CREATE TABLE log ()")
+        query(app, "ALTER DATABASE app SET sherd.pause_jobs = on")
+        job = schedule(app, "1 second", "INSERT INTO log DEFAULT VALUES")
+        query(app, f"SELECT cron.schedule_in_database('far', '{NEVER}', 'SELECT', 'other')")
+    query(db, f"BACKUP DATABASE app TO 'file://{c.dir}/app'")
+    query(db, f"RESTORE DATABASE app AS back FROM 'file://{c.dir}/app'")
+    query(db, "CREATE DATABASE twig TEMPLATE back")
+    query(db, "ALTER DATABASE twig RENAME TO branch")
+    gives(c.connect(database="branch"), "SELECT name FROM sherd_schema_changes() UNION ALL SELECT after FROM sherd_changes(NULL, NULL)")
+    for name in "back", "branch":
+        query(db, f"ALTER SYSTEM SET cron.database_name = {name}")
+        query(db, f"ALTER DATABASE {name} RESET sherd.pause_jobs")
+        with contextlib.closing(c.connect(database=name)) as copy:
+            query(db, "ALTER DATABASE app RESET sherd.pause_jobs")
+            expect(ran(copy, job)[0] == "succeeded", f"the job of {name}")
+            gives(copy, "SELECT DISTINCT true FROM log", (True,))
+            query(copy, f"SELECT cron.schedule_in_database('home', '{NEVER}', 'SELECT', 'app')")
+            gives(copy, "SELECT reloptions FROM pg_class WHERE oid = 'cron.job'::regclass", (None,))
+            gives(copy, "SELECT database FROM cron.job ORDER BY jobid", (name,), ("other",), ("app",))
+    gives(c.connect(database="app"), "SELECT count(*) FROM log", (0,))
+    query(db, "ALTER SYSTEM RESET cron.database_name")
+    for name in "branch", "back", "app":
+        query(db, f"DROP DATABASE {name} WITH (FORCE)")
+
+
 def once_in_the_cluster(c):
     """The node of a run is killed, and then the leader of the metadata group unless that was the same."""
     db = c.connect()
@@ -400,7 +434,7 @@ def drop(c):
 
 
 CASES = [extension, patterns, roles, lost_roles, commands, loaded_jobs, ttl_options, ttl_dependencies, ttl_deletes, copies,
-         once_in_the_cluster, drop]
+         jobs_of_copies, once_in_the_cluster, drop]
 
 if __name__ == "__main__":
     chosen = [case for case in CASES if case is extension or case.__name__ in sys.argv[1:] or len(sys.argv) == 1]

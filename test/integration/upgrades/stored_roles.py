@@ -1,5 +1,6 @@
 """Owners and memberships across the upgrade to cluster version 13, which replaces the names in descriptors by ids."""
 import concurrent.futures
+import contextlib
 
 import psycopg2.errors
 
@@ -89,3 +90,21 @@ def expect_doubt(conn, restore):
         expect("by_id" in str(error), error)
     query(conn, f"{restore} WITH (roles = 'by_id')")
     expect(query(conn, "SELECT tableowner FROM pg_tables WHERE tablename = 'back'") == [("sheet",)], "the owner has changed")
+
+
+def pass_name_of_dormant_job(c):
+    """The previous release leaves the job in the branch active, for the new role of its name."""
+    conn = c.connect(1)
+    query(conn, "CREATE DATABASE timed")
+    with contextlib.closing(c.connect(1, database="timed")) as timed:
+        query(timed, """CREATE EXTENSION pg_cron; CREATE USER ann;
+            SELECT cron.schedule_in_database(u, '0 0 30 2 *', 'SELECT', 'timed', u) FROM unnest('{ann,sherd}'::text[]) u""")
+    query(conn, "CREATE DATABASE dormant TEMPLATE timed")
+    query(conn, "ALTER ROLE ann RENAME TO anna; CREATE USER ann")
+
+
+def expect_only_job_in_force(c):
+    active = "SELECT username FROM cron.job WHERE active"
+    dormant = c.connect(1, database="dormant")
+    await_that(lambda: not query(dormant, active), "the jobs of the branch are deactivated")
+    expect(query(c.connect(1, database="timed"), active) == [("sherd",)], "the jobs in force have changed")

@@ -159,6 +159,7 @@ def roles_between_releases(old):
     os.environ["SHERDD"] = old
     with Cluster(3) as c:
         (boss,), = query(c.connect(1), "CREATE ROLE boss SUPERUSER; SELECT 'boss'::regrole::oid")
+        stored_roles.pass_name_of_dormant_job(c)
         for step, (node, binary) in enumerate(((1, SHERDD), (2, SHERDD), (1, old), (1, SHERDD), (3, SHERDD))):
             restart(c, node, binary)
             conns = [c.connect_retry(n) for n in (1, 2, 3)]
@@ -184,6 +185,7 @@ def roles_between_releases(old):
         await_that(lambda: f"is at version {NEWEST}" in upgrade(c, 1, "status")[1], "node 1 knows")
         await_that(lambda: stored_roles.has_id(conns[0], conns[1], "boss", "made00.made00"), "the conversion has run")
         end_move()
+        stored_roles.expect_only_job_in_force(c)
         stored_roles.expect_ids(conns[0], conns[1])
         expect(stored_roles.references(conns[2]) == before, "the conversion has changed an owner or a membership")
 
