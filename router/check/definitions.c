@@ -3,6 +3,7 @@
 #include "check.h"
 
 #include "analyze/refused.h"
+#include "analyze/uncleared_keys.h"
 #include "base/scoped.h"
 #include "base/turn.h"
 #include "catalog/acl.h"
@@ -12,7 +13,9 @@
 #include "catalog/names.h"
 #include "exec/exec.h"
 #include "exec/write/exclusion.h"
+#include "metadata/cleared_field.h"
 #include "metadata/key_kinds.h"
+#include "router_internal.h"
 
 struct survey {
     struct fiber *f;
@@ -150,7 +153,10 @@ static struct status *see_fields(struct survey *s, const Sherd__V1__TableDesc *t
     if (type == NULL) {
         return NULL;
     }
-    struct status *st = table_check_cleared_keys(x->env.catalog, t);
+    struct status *st = table_check_cleared_keys(&x->env, t);
+    if (st != NULL && strcmp(st->sqlstate, "55000") != 0) {
+        return st;
+    }
     const char *name = full_name(x, t->schema_id, t->name);
     const char *error =
         st != NULL ? arena_strdup(x->arena, st->message)
@@ -158,9 +164,13 @@ static struct status *see_fields(struct survey *s, const Sherd__V1__TableDesc *t
                                   "its values of \"%s\" may have a field that an earlier release "
                                   "has dropped, so shards cannot filter its rows",
                                   type->name);
-    const char *remedy = st != NULL && partition_key_find_uncleared(x->env.catalog, t) != NULL
-                             ? arena_strdup(x->arena, st->hint)
-                             : arena_printf(x->arena, "REINDEX TABLE %s;", name);
+    const char *remedy =
+        st != NULL && partition_key_find_uncleared(x->env.catalog, t) != NULL
+            ? arena_strdup(x->arena, st->hint)
+            : arena_printf(x->arena, "REINDEX TABLE %s;%s", name,
+                           meta_version(x->env.router->meta)->now >= CLEARED_SINCE_VERSION
+                               ? ""
+                               : " -- after sherd upgrade finish");
     status_free(st);
     const char *object =
         object_description(&x->env, x->arena, (struct object_ref){OBJECT_RELATION, t->id, 0});

@@ -34,6 +34,20 @@ void formats_begin(struct plan *p, struct kept_formats kept, struct type_io *io)
     }
 }
 
+struct status *formats_check_rows(const struct plan_env *env)
+{
+    const Sherd__V1__TypeDesc *type = literal_values_find_shifted(env->kept.literals, env->catalog);
+    if (type == nullptr) {
+        return nullptr;
+    }
+    /* Drivers and pools prepare anew when they see this routine. */
+    return status_routine(
+        status_hint(status_new(UNSUPPORTED, "cached plan must not change the fields of type %s",
+                               type->name),
+                    "Prepare the statement again."),
+        "RevalidateCachedQuery");
+}
+
 /* The constants of an EXPLAIN are in the plan that it explains. */
 static const struct plan *with_constants(const struct plan *p)
 {
@@ -142,6 +156,9 @@ static uint64_t hash_named_tables(const struct plan *p, const struct catalog *c,
 bool formats_have_expired(const struct plan *p, const struct plan_env *env)
 {
     p = with_constants(p);
+    if (literal_values_find_shifted(p->q->literal_values, env->catalog) != nullptr) {
+        return false; /* formats_check_rows() needs them. */
+    }
     bool is_same_role = authority_key(p->q->by) == authority_key(env->authority) &&
                         p->q->refuses_policies == env->refuses_policies;
     return !plan_has_path(p, env->search_path, env->search_path_count) ||

@@ -5,9 +5,9 @@
 #include "analyze/execute_right.h"
 #include "analyze/routine/index_code.h"
 #include "analyze/routine/key_rules.h"
+#include "analyze/uncleared_keys.h"
 #include "catalog/acl.h"
 #include "catalog/collation.h"
-#include "catalog/derived/row_values.h"
 #include "simplify.h"
 #include "sql/legacy_keys.h"
 
@@ -87,8 +87,8 @@ bool index_has_rows(struct planner *p, const struct rel *table, const Sherd__V1_
                     int nconds, struct expr *const *conds)
 {
     if (!plan_env_may_scan(p->env, ix) ||
-        (!ix->primary &&
-         (p->env->avoids_indexes || index_has_uncleared(p->env->catalog, table->table, ix)))) {
+        (!ix->primary && (p->env->avoids_indexes ||
+                          status_consume(index_check_cleared_keys(p->env, table->table, ix))))) {
         return false;
     }
     if (!index_is_partial(ix)) {

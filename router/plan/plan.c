@@ -2,6 +2,7 @@
  * Plans: made from a parsed statement, shared by its executions, thrown away when what they were
  * made from has changed.
  */
+#include "analyze/uncleared_keys.h"
 #include "catalog/derived/row_values.h"
 #include "claims.h"
 #include "collated_groups.h"
@@ -316,7 +317,7 @@ static struct status *allow_for_uncleared_fields(const struct query *q, struct p
     for (int i = 0; i < q->ndeps; i++) {
         env->avoids_pushdown |= table_find_uncleared(env->catalog, q->deps[i]) != NULL;
         if (q->has_locks) {
-            TRY(table_check_cleared_keys(env->catalog, q->deps[i]));
+            TRY(table_check_cleared_keys(env, q->deps[i]));
         }
     }
     return NULL;
@@ -506,7 +507,8 @@ static struct status *plan_node(struct fiber *f, const struct plan_env *session_
         }
     } else {
         origin_begin(p, sql.key);
-        st = make(p, &z, n, values, known.is_report);
+        st = formats_check_rows(env);
+        st = st != NULL ? st : make(p, &z, n, values, known.is_report);
     }
     if (st != NULL) {
         plan_unref(p);

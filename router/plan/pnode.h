@@ -381,7 +381,7 @@ struct status *table_write_make(struct fiber *f, const struct plan_env *env, str
                                 const Sherd__V1__TableDesc *t, const struct dml *d,
                                 struct table_write *out) STATUS_MUST_CHECK;
 /* table_check_cleared_keys() for the table and its leaves. */
-struct status *write_check_cleared_keys(const struct catalog *c,
+struct status *write_check_cleared_keys(const struct plan_env *env,
                                         const struct table_write *w) STATUS_MUST_CHECK;
 /* partition_write.c: the end of table_write_make(). */
 struct status *table_write_family(struct fiber *f, const struct plan_env *env, struct arena *a,

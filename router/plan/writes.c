@@ -20,11 +20,11 @@
 #include "analyze/routine/index_code.h"
 #include "analyze/routine/key_rules.h"
 #include "analyze/session_formats.h"
+#include "analyze/uncleared_keys.h"
 #include "analyze/view.h"
 #include "base/scoped.h"
 #include "catalog/collation.h"
 #include "catalog/derived/not_null.h"
-#include "catalog/derived/row_values.h"
 #include "catalog/partition.h"
 #include "catalog/publication.h"
 #include "catalog/text_rules.h"
@@ -794,12 +794,12 @@ static void warn_of_old_rules(struct planner *p, const struct table_write *w)
     }
 }
 
-struct status *write_check_cleared_keys(const struct catalog *c, const struct table_write *w)
+struct status *write_check_cleared_keys(const struct plan_env *env, const struct table_write *w)
 {
     for (int i = 0; i < w->nleaves; i++) {
-        TRY(table_check_cleared_keys(c, w->leaves[i].table));
+        TRY(table_check_cleared_keys(env, w->leaves[i].table));
     }
-    return table_check_cleared_keys(c, w->table);
+    return table_check_cleared_keys(env, w->table);
 }
 
 struct status *plan_write_make(struct planner *p, struct dml *d, struct pnode *input,
@@ -812,7 +812,7 @@ struct status *plan_write_make(struct planner *p, struct dml *d, struct pnode *i
     bool is_merge = d->tag == PLAN_MERGE;
     struct call_mark before = calls_mark(p->env);
     TRY(table_write_make(p->f, p->env, p->a, d->table, is_insert || is_merge ? NULL : d, &w->t));
-    TRY(write_check_cleared_keys(p->env->catalog, &w->t));
+    TRY(write_check_cleared_keys(p->env, &w->t));
     if (d->tag == PLAN_DELETE) { /* It evaluates only the expressions of indexes, to find the entries. */
         calls_exempt(p->env, before, EXEMPT_STORED_VALUES);
     }

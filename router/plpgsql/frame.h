@@ -135,6 +135,8 @@ struct pl_frame {
     struct arena *scratch; /* what lies in it lasts until the end of the instruction at least */
     struct eval_ctx eval;
     struct plan_env env; /* its catalog is a reference, or NULL */
+    uint64_t revision;   /* of that catalog; 0 before the first */
+    bool has_old_values; /* a variable may have been set under another catalog */
     struct pl_context context;
     struct pl_cell operand; /* of a conversion; borrowed */
     int64_t row_count;

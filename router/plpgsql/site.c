@@ -77,7 +77,10 @@ void pl_take_env(struct pl_frame *fr)
         fr->context.trigger = trigger->trigger->oid;
         fr->context.table_version = trigger->table->version;
     }
-    fr->stamp = pl_stamp(fr->program, &fr->context, catalog_revision(fr->env.catalog));
+    uint64_t revision = catalog_revision(fr->env.catalog);
+    fr->has_old_values |= fr->revision != 0 && fr->revision != revision;
+    fr->revision = revision;
+    fr->stamp = pl_stamp(fr->program, &fr->context, revision);
     fr->eval.io = fr->env.io;
     inner_tell_times(s, &fr->eval);
 }
@@ -638,6 +641,22 @@ static struct pl_binding *take_binding(const struct pl_frame *fr, struct pl_site
     return NULL;
 }
 
+/* 42804 if a row in a variable no longer fits its type. Such a value cannot pass to another variable, so
+ * one test for each site and catalog is enough. */
+static struct status *check_old_values(struct pl_frame *fr, const struct pl_binding *b)
+{
+    const type_oid *types = NULL;
+    int count = plan_params(b->plan, &types);
+    for (int i = 0; i < count && i < b->ninputs; i++) {
+        if (b->inputs[i].slot != PL_OPERAND && row_type_in(fr->env.catalog, types[i]) != NULL) {
+            struct datum value;
+            TRY(pl_input_value(fr, b->inputs[i], &value));
+            TRY(row_renew(fr->env.catalog, fr->scratch, types[i], &value));
+        }
+    }
+    return NULL;
+}
+
 struct status *pl_bind_quietly(struct pl_frame *fr, struct pl_site *site, struct pl_binding **out)
 {
     pl_env(fr);
@@ -659,6 +678,9 @@ struct status *pl_bind_quietly(struct pl_frame *fr, struct pl_site *site, struct
     }
     *out = b;
     uint64_t stamp = fr->stamp;
+    if (b->stamp != stamp && fr->has_old_values) {
+        TRY(check_old_values(fr, b));
+    }
     if (b->stamp != stamp && b->node != NULL) { /* a portal checks for itself */
         TRY(inner_may_evaluate(fr->f, fr->s, b->plan));
     }

@@ -1,8 +1,8 @@
 /*
  * The mark of a dropped field or column that no stored row value has (router/catalog/derived/row_values.h).
  *
- * It is a value of `typmod`, which means nothing after a drop. So the previous release keeps it, also in
- * its backups, and tables can be cleared before an upgrade is finished.
+ * It is a value of `typmod`, which means nothing after a drop. The previous release ignores it and
+ * can store uncleared values, so it is set only once the upgrade is finished.
  */
 #ifndef METADATA_CLEARED_FIELD_H
 #define METADATA_CLEARED_FIELD_H
@@ -11,6 +11,9 @@
 
 /* No type has it: an interval's precision is at most 6. Plans can carry it, unlike a negative one. */
 constexpr int32_t TYPMOD_CLEARED = INT32_MAX - 1;
+
+/* The cluster version from which the mark is set. */
+constexpr uint32_t CLEARED_SINCE_VERSION = 13;
 
 static inline bool field_is_cleared(const Sherd__V1__TypeField *f)
 {

@@ -5,6 +5,7 @@
 #include "catalog/derived/system_row_types.h"
 #include "catalog/inherit.h"
 #include "collate.h"
+#include "literal_values.h"
 #include "record.h"
 #include "row_address.h"
 
@@ -82,6 +83,7 @@ struct status *composite_coerce(struct analyzer *z, struct expr *e, type_oid to,
     }
     struct expr **args = ARENA_ARRAY(z->a, struct expr *, t->n_fields + 1);
     int used = 0;
+    literal_values_note_row(z, to);
     for (size_t i = 0; i < t->n_fields; i++) {
         const Sherd__V1__TypeField *f = t->fields[i];
         bool is_known = view_field(z->env->view, t, i) != NULL;

@@ -5,10 +5,11 @@
  * Older snapshots then cannot read those tables. Parameters, variables and literals can be older than
  * their type, so they are cleared when they are used.
  *
- * Earlier releases did not clear, so their dropped fields are *uncleared* until REINDEX TABLE. Until then:
+ * Earlier releases did not clear, so their dropped fields are *uncleared* until REINDEX TABLE, which needs
+ * a finished upgrade. Until then:
  *   1. The router clears the values that it reads (exec/read/cleared_rows.h), and the shards compute nothing.
  *   2. No query uses a key that may contain such a field.
- *   3. The rows of a table with such a key can be neither written nor locked.
+ *   3. The rows of a table with such a key can be neither written nor locked (analyze/uncleared_keys.h).
  */
 #ifndef ROUTER_CATALOG_DERIVED_ROW_VALUES_H
 #define ROUTER_CATALOG_DERIVED_ROW_VALUES_H
@@ -20,9 +21,13 @@ const Sherd__V1__TypeDesc *row_type_in(const struct catalog *c, type_oid type);
 /* At any depth. The type may be any, as below. */
 bool row_has_dropped_field(const struct catalog *c, type_oid type);
 /* If a dropped field has a value, at any depth, it replaces *io and sets *io_is_changed. 42804 if a field
- * has got another type since the value was made. Of an array, only the first element is tested for that. */
+ * has got another type since the value was made, or if its addition has been rolled back. Of an array, only
+ * the first element is tested for that. */
 struct status *row_clear_dropped(const struct catalog *c, struct arena *a, type_oid type,
                                  struct datum *io, bool *io_is_changed) STATUS_MUST_CHECK;
+/* The same, but it tests every element. It is for a literal or a variable that may have outlived a catalog. */
+struct status *row_renew(const struct catalog *c, struct arena *a, type_oid type,
+                         struct datum *io) STATUS_MUST_CHECK;
 /* Whether values of the type may have a field in `then` that `now` has cleared. */
 bool row_has_lost_field(const struct catalog *then, const struct catalog *now, type_oid type);
 
@@ -31,14 +36,8 @@ const Sherd__V1__TypeDesc *type_find_uncleared(const struct catalog *c, type_oid
 /* The same for the stored columns of a table. */
 const Sherd__V1__TypeDesc *table_find_uncleared(const struct catalog *c,
                                                 const Sherd__V1__TableDesc *t);
-/* Whether its keys or its predicate may depend on an uncleared field. */
-bool index_has_uncleared(const struct catalog *c, const Sherd__V1__TableDesc *t,
-                         const Sherd__V1__IndexDesc *ix);
 /* The table itself or its ancestor, if its partition key has one; else nullptr. */
 const Sherd__V1__TableDesc *partition_key_find_uncleared(const struct catalog *c,
                                                          const Sherd__V1__TableDesc *t);
-/* 55000 if an index, a foreign key or a partition key of the table may depend on one. */
-struct status *table_check_cleared_keys(const struct catalog *c,
-                                        const Sherd__V1__TableDesc *t) STATUS_MUST_CHECK;
 
 #endif

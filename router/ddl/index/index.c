@@ -46,6 +46,7 @@
 #include "ddl/partition/partition.h"
 #include "ddl/table/tuning.h"
 #include "ddl/type/collations.h"
+#include "ddl/type/dropped_field.h"
 #include "metadata/jobs.h"
 #include "router/suspects.h"
 
@@ -441,12 +442,6 @@ struct status *ddl_create_index(struct ddl *d, const PgQuery__IndexStmt *s)
     ix->unique = s->unique && ix->deferral == SHERD__V1__DEFERRAL__DEFERRAL_NEVER;
     ix->nulls_not_distinct = s->nulls_not_distinct;
     ix->constraint = s->isconstraint;
-    TRY(virtual_check_index(d, next, ix));
-    TRY(index_verify_equality(d->catalog, next, ix));
-    TRY(index_set_order(d, next, ix));
-    tuning_merge(d, s->n_options, s->options, false, &ix->n_options, &ix->options);
-    TRY(vector_index_check(next, ix));
-    ix->state = SHERD__V1__INDEX_STATE__INDEX_DELETE_ONLY;
     ix->name =
         s->idxname != NULL && s->idxname[0] != '\0'
             ? arena_strdup(d->a, s->idxname)
@@ -455,6 +450,12 @@ struct status *ddl_create_index(struct ddl *d, const PgQuery__IndexStmt *s)
                           : !s->isconstraint ? "idx"
                           : s->unique        ? "key"
                                              : "excl");
+    TRY(virtual_check_index(d, next, ix));
+    TRY(index_verify_equality(d->catalog, next, ix));
+    TRY(index_set_order(d, next, ix));
+    tuning_merge(d, s->n_options, s->options, false, &ix->n_options, &ix->options);
+    TRY(vector_index_check(next, ix));
+    ix->state = SHERD__V1__INDEX_STATE__INDEX_DELETE_ONLY;
     TRY(s->n_exclude_op_names > 0 ? exclusion_define(d, next, s, ix) : NULL);
     TRY(index_sharding_take(d, next, ix, s->n_options, s->options, false));
     index_renumber(d, next, ix);
@@ -470,6 +471,7 @@ struct status *ddl_create_index(struct ddl *d, const PgQuery__IndexStmt *s)
 
 struct status *index_add_locked(struct ddl *d, Sherd__V1__TableDesc *t, Sherd__V1__IndexDesc *ix)
 {
+    TRY(dropped_fields_refuse_keys(d, t));
     ix->state = SHERD__V1__INDEX_STATE__INDEX_PUBLIC; /* for nobody but us until it is filled */
     if (!schema_is_new(d->schema, t->id) || txn_has_written(d->x->txn, t->id)) {
         ix->usable_from = INDEX_USABLE_BY_MAKER;

@@ -12,6 +12,7 @@
 #include "temporary.h"
 #include "virtual.h"
 
+#include "ddl/type/dropped_field.h"
 #include "ddl/type/type.h"
 #include "router_internal.h"
 
@@ -824,6 +825,7 @@ struct status *ddl_create_table(struct ddl *d, const PgQuery__CreateStmt *s)
     ddl_put(d, key_id4(d, "table/", t->id), t);
     TRY(sharding_request_anew(d, t));
     TRY(ddl_apply(d));
+    TRY(dropped_fields_admit_table(d, t->id));
     TRY(inherit_finish(d, t));
     TRY(s->partbound != NULL ? partition_finish(d, t->id, s)
                              : partitions_follow(d, t, FOLLOW_CHANGE));

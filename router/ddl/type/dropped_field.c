@@ -1,6 +1,7 @@
 /* See dropped_field.h. */
 #include "dropped_field.h"
 
+#include "analyze/uncleared_keys.h"
 #include "base/scoped.h"
 #include "catalog/derived/row_values.h"
 #include "catalog/mentions.h"
@@ -120,6 +121,23 @@ static struct status *may_have_dropped(struct ddl *d, const Sherd__V1__TableDesc
     return st;
 }
 
+/* The owner of a type need not be allowed to read the tables that store it. */
+static struct status *without_values(struct status *st, const Sherd__V1__TableDesc *t)
+{
+    bool is_of_constraint = strncmp(st->sqlstate, "23", 2) == 0;
+    if (!is_of_constraint && strncmp(st->sqlstate, "22", 2) != 0 && st->sqlstate[0] != 'P') {
+        return st;
+    }
+    struct status *bare =
+        is_of_constraint
+            ? status_sql(CONSTRAINT, st->sqlstate, "%s", st->message)
+            : status_sql(INVALID, st->sqlstate,
+                         "an expression of \"%s\" fails for a row without the dropped field",
+                         t->name);
+    status_free(st);
+    return bare;
+}
+
 /* Every rewrite clears the rows. */
 static struct status *clear_table(struct ddl *d, const Sherd__V1__TableDesc *t)
 {
@@ -133,13 +151,13 @@ static struct status *clear_table(struct ddl *d, const Sherd__V1__TableDesc *t)
     TRY(copy_table(d, t, &old));
     TRY(copy_table(d, t, &fresh));
     struct status *st = rewrite_table(d, old, fresh, nullptr, 0);
-    if (st != nullptr && strcmp(st->sqlstate, "23505") == 0) {
-        return status_hint(st,
-                           "Two rows of \"%s\" differ only in a dropped field. Delete one of them, "
-                           "or drop this key first.",
-                           old->name);
-    }
-    return st;
+    st = st != nullptr ? without_values(st, old) : nullptr;
+    return st == nullptr || strcmp(st->sqlstate, "23505") != 0
+               ? st
+               : status_hint(st,
+                             "Two rows of \"%s\" differ only in a dropped field. Delete one of "
+                             "them, or drop this key first.",
+                             old->name);
 }
 
 static struct status *mark_cleared(struct ddl *d, uint32_t id)
@@ -175,16 +193,32 @@ static bool has_own_uncleared(const Sherd__V1__TypeDesc *type)
     return has;
 }
 
+/* Until the upgrade is finished, the previous release can store uncleared values whatever the mark says. */
+static bool may_mark(const struct ddl *d)
+{
+    return meta_version(d->router->meta)->now >= CLEARED_SINCE_VERSION;
+}
+
 struct status *dropped_fields_clear(struct ddl *d, uint32_t id)
 {
     if (!has_own_uncleared(catalog_type_by_id(d->catalog, id))) {
         return nullptr;
     }
-    TRY(mark_cleared(d, id));
     struct table_set tables = {};
     TRY(find_tables(d, id, &tables));
+    if (!may_mark(d)) {
+        return tables.count == 0
+                   ? nullptr
+                   : status_hint(status_new(UNSUPPORTED,
+                                            "cannot remove a field from the values in \"%s\" "
+                                            "during an upgrade",
+                                            tables.tables[0]->name),
+                                 "Once all nodes run the new release, finish the upgrade with "
+                                 "\"sherd upgrade finish\".");
+    }
+    TRY(mark_cleared(d, id));
     for (int i = 0; i < tables.count; i++) {
-        TRY(ddl_touch(d, tables.tables[i]));
+        TRY(ddl_touch(d, table_now(d, tables.ids[i])));
     }
     if (tables.count > 0) {
         TRY(ddl_apply(d));
@@ -208,11 +242,41 @@ struct status *dropped_fields_clear_in_table(struct ddl *d, uint32_t table_id)
     }
 }
 
+/* A table's row type is marked only for a key, and only by its owner, because that locks the table. */
+static bool may_mark_for(struct ddl *d, const Sherd__V1__TableDesc *t,
+                         const Sherd__V1__TypeDesc *type)
+{
+    struct storing_tables s = {.d = d, .type = type};
+    each_table_mentioning(d->catalog, type->id, true, see_table, &s);
+    if (s.tables.count > 1 || !may_mark(d)) {
+        return false;
+    }
+    return catalog_table_by_id(d->catalog, type->id) == nullptr ||
+           (status_consume(table_check_cleared_keys(&d->x->env, t)) &&
+            !status_consume(open_object(d, ACL_TYPE, type->id, NEED_OWNER)));
+}
+
+struct status *dropped_fields_admit_table(struct ddl *d, uint32_t table_id)
+{
+    const Sherd__V1__TypeDesc *type = table_find_uncleared(d->catalog, table_now(d, table_id));
+    while (type != nullptr && may_mark_for(d, table_now(d, table_id), type)) {
+        open_dependent(d, type->id);
+        TRY(mark_cleared(d, type->id));
+        type = table_find_uncleared(d->catalog, table_now(d, table_id));
+    }
+    struct status *st = table_check_cleared_keys(&d->x->env, table_now(d, table_id));
+    return st == nullptr || strcmp(st->sqlstate, "55000") != 0
+               ? st
+               : status_hint(st,
+                             "Once the upgrade is finished, the owner of type \"%s\" must run "
+                             "REINDEX TABLE on a table that stores it. An empty one will do.",
+                             type->name);
+}
+
 struct status *dropped_fields_refuse_keys(const struct ddl *d, const Sherd__V1__TableDesc *t)
 {
     const Sherd__V1__TableDesc *old = catalog_table_by_id(d->catalog, t->id);
-    bool is_writable = old != nullptr && !schema_is_new(d->schema, t->id) &&
-                       table_find_uncleared(d->catalog, old) != nullptr &&
-                       !status_consume(table_check_cleared_keys(d->catalog, old));
-    return is_writable ? table_check_cleared_keys(d->catalog, t) : nullptr;
+    bool is_writable = old != nullptr && d->x != nullptr &&
+                       !status_consume(table_check_cleared_keys(&d->x->env, old));
+    return is_writable ? table_check_cleared_keys(&d->x->env, t) : nullptr;
 }

@@ -181,6 +181,7 @@ struct status *composite_alter(struct ddl *d, const PgQuery__AlterTableStmt *s)
     Sherd__V1__TypeDesc *t;
     TRY(find_composite(d, s->relation, &t));
     TRY(row_type_refuse_spelled(d, t->id));
+    bool drops = false;
     for (size_t i = 0; i < s->n_cmds; i++) {
         const PgQuery__AlterTableCmd *c = s->cmds[i]->alter_table_cmd;
         switch ((int)c->subtype) {
@@ -192,6 +193,7 @@ struct status *composite_alter(struct ddl *d, const PgQuery__AlterTableStmt *s)
             break;
         case PG_QUERY__ALTER_TABLE_TYPE__AT_DropColumn:
             TRY(drop_field(d, t, c));
+            drops = true;
             break;
         case PG_QUERY__ALTER_TABLE_TYPE__AT_AlterColumnType:
             TRY(retype_field(d, t, c));
@@ -206,7 +208,7 @@ struct status *composite_alter(struct ddl *d, const PgQuery__AlterTableStmt *s)
     TRY(type_respell(d, t));
     type_put(d, t);
     TRY(ddl_apply(d));
-    return dropped_fields_clear(d, t->id);
+    return drops ? dropped_fields_clear(d, t->id) : NULL;
 }
 
 struct status *composite_rename_field(struct ddl *d, const PgQuery__RenameStmt *s)

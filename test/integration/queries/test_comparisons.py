@@ -99,6 +99,7 @@ def check_dropped_fields(w):
         w.rows(f"INSERT INTO kept VALUES ({with_field}), ({without}); INSERT INTO keyed TABLE kept")
         refusal, = answers(w, [drop])
         assert refusal[:5] == "23505" and "keyed_pkey" in refusal, (drop, refusal)
+        assert not any(b"is duplicated" in body for _, body in w.query(drop)), "the type's owner is shown no values"
         w.rows(f"DELETE FROM keyed WHERE t = {without}")
         w.rows(drop)
         assert w.rows(f"SELECT count(*) FROM kept JOIN keyed USING (t) WHERE t = {value.format('ROW(1)::two')}") == [("2",)], drop

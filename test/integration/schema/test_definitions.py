@@ -219,6 +219,28 @@ def check_dropped_fields(conn):
     expect_rows(conn, "SELECT * FROM sherd_check()", [])
 
 
+def check_new_keys(conn):
+    """No table stores `addr` and `users`, and several store `two`."""
+    for sql in "CREATE ROLE guest", "GRANT CREATE ON SCHEMA public TO guest", "SET ROLE guest":
+        query(conn, sql)
+    expect_error(conn, "CREATE TABLE shop (u users PRIMARY KEY)", "55000")
+    query(conn, "CREATE TABLE shop (a addr); CREATE INDEX ON shop (((a).city)); INSERT INTO shop VALUES ('(x)'); RESET ROLE")
+    query(conn, "CREATE TEMP TABLE seen (u users PRIMARY KEY); INSERT INTO seen VALUES ('(1)')")
+    query(conn, """CREATE TABLE cust (name two, surname text); CREATE INDEX ON cust (lower(surname)) WHERE surname <> 'name';
+        INSERT INTO cust VALUES ('(1)', 'a'); CREATE TABLE texts (v text UNIQUE, w text PRIMARY KEY)""")
+    for sql in ("CREATE TABLE k (v two UNIQUE)", "CREATE TABLE k (v two); CREATE INDEX ON k (v)", "CREATE TABLE k (LIKE indexed INCLUDING ALL)",
+                "CREATE TABLE k (v two) PARTITION BY LIST (v)", "CREATE TABLE k (v two REFERENCES parent)", "CREATE INDEX ON cust (((name).x))",
+                "CREATE INDEX ON cust (surname) WHERE name IS NULL",
+                "ALTER TABLE texts ADD t two UNIQUE", "ALTER TABLE texts ALTER v TYPE two USING v::two",
+                "ALTER TABLE texts ALTER w TYPE two USING w::two"):
+        expect_error(conn, sql, "55000")
+    try:
+        query(conn, "CREATE INDEX by_name ON cust (name)")
+    except psycopg2.Error as e:
+        expect('"by_name"' in str(e), e)
+    query(conn, "DROP TABLE cust, texts")
+
+
 def mend_dropped_fields(conn):
     check_dropped_fields(conn)
     listed = query(conn, "SELECT * FROM sherd_refused_definitions()")
@@ -248,6 +270,14 @@ def mend_dropped_fields(conn):
 def old_dropped_fields():
     with StoredCluster("dropped-fields-1.0.0-rc.1") as c:
         conn, url = c.connect_retry(), f"file://{c.dir}/backup"
+        check_dropped_fields(conn)
+        for sql in "REINDEX TABLE plain", "ALTER TYPE nest DROP ATTRIBUTE twos":
+            expect_error(conn, sql, "0A000")
+        query(conn, """CREATE TYPE addr AS (city text, fax text); ALTER TYPE addr DROP ATTRIBUTE fax;
+            CREATE TABLE users (id int, old int); ALTER TABLE users DROP old""")
+        expect_error(conn, "CREATE TABLE shop (a addr UNIQUE)", "55000")
+        c.cli("upgrade", "finish", "-p", str(c.port + 1))
+        check_new_keys(conn)
         mend_dropped_fields(conn)
         expect_error(conn, f"RESTORE TABLE indexed AS again FROM '{url}'", "42804")
         query(conn, f"RESTORE DATABASE sherd AS restored FROM '{url}'")

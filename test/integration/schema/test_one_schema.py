@@ -274,6 +274,32 @@ def a_dropped_field_decides_nothing(p):
     got = p.admin.ask("""CREATE TABLE s (x int, y int); CREATE FUNCTION g(a s DEFAULT '(1,2)') RETURNS s RETURN a;
         ALTER TABLE s DROP x, ADD z int""")
     expect(got == "2BP01", got)
+    got = p.admin.ask("""DO $$ DECLARE a duo[] = '{NULL,(1)}'; BEGIN ALTER TYPE duo ALTER ATTRIBUTE x TYPE text;
+        CREATE TABLE k (v duo[]); INSERT INTO k VALUES (a); END $$""")
+    expect(got == "42804", got)
+    got = p.admin.ask("""DO $$ DECLARE a duo[]; BEGIN
+        BEGIN ALTER TYPE duo ADD ATTRIBUTE z int; a = '{NULL,"(1,2)"}'; RAISE 'undo'; EXCEPTION WHEN raise_exception THEN END;
+        ASSERT a[2] = '(1)'::duo; END $$""")
+    expect(got == "42804", got)
+
+
+def a_prepared_row_does_not_shift(p):
+    p.admin.rows("CREATE TYPE ab AS (a text, b text); CREATE TYPE nest AS (v ab); CREATE TABLE k (v ab); INSERT INTO k VALUES ('(A,B)')")
+    statements = ("INSERT INTO k VALUES ('(A,B)')", "INSERT INTO k VALUES (ROW('A', 'B'))", """SELECT '{"(A,B)"}'::ab[]::text""",
+                  """SELECT '("(A,B)")'::nest::text""")
+    for i, sql in enumerate(statements):
+        p.other.rows(f"PREPARE shifted{i} AS {sql}")
+    p.other.rows("PREPARE reads AS SELECT (v).b FROM k")
+    p.admin.rows("ALTER TYPE ab DROP ATTRIBUTE a, ADD ATTRIBUTE n text")
+    for i, sql in enumerate(statements):
+        p.other.rows(sql)
+        got = [p.other.ask(run) for run in (f"EXECUTE shifted{i}", f"EXECUTE shifted{i}", f"EXPLAIN EXECUTE shifted{i}")]
+        expect(got == ["0A000"] * 3, (sql, got))
+    expect(len(p.other.rows("EXECUTE reads")) == 3, "a statement that fills no row goes on")
+    for step in "BEGIN", "ALTER TYPE ab ADD ATTRIBUTE z text", "PREPARE undone AS INSERT INTO k VALUES ('(A,B,C)')", "ROLLBACK":
+        p.admin.rows(step)
+    got = p.admin.ask("EXECUTE undone")
+    expect(got == "0A000", got)
 
 
 def a_stable_function_gets_a_usable_snapshot(p):
@@ -555,7 +581,8 @@ def main():
     alone = [a_repeated_deadlock_is_reported, retries_share_one_lock_timeout, catalogs_keep_their_snapshot,
              other_transactions_see_fresh_catalogs, a_snapshot_refuses_what_it_would_misread, an_attached_partition_is_a_conflict,
              a_dump_refuses_a_restarted_sequence, only_lone_queries_pass_a_rewrite, a_schema_change_passes_its_own_parse,
-             a_row_value_follows_its_type, a_dropped_field_decides_nothing, overlapping_migrations_do_not_miss_each_other]
+             a_row_value_follows_its_type, a_prepared_row_does_not_shift,
+             a_dropped_field_decides_nothing, overlapping_migrations_do_not_miss_each_other]
 
     def play(case, ports):
         with contextlib.closing(Wire(ports[0])) as w:
