@@ -154,6 +154,11 @@ void literal_values_note_row(struct analyzer *z, type_oid type)
     }
 }
 
+bool literal_values_have_rows(const struct literal_values *v)
+{
+    return v != nullptr && v->rows != nullptr;
+}
+
 const Sherd__V1__TypeDesc *literal_values_find_shifted(const struct literal_values *v,
                                                        const struct catalog *c)
 {

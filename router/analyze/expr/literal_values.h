@@ -28,6 +28,7 @@ bool literal_values_late_hold(const struct literal_values *v, const struct type_
 /* Notes that the statement fills rows of this type by position, with a literal or ROW(...). It ignores a
  * type that is neither a row nor an array of rows. */
 void literal_values_note_row(struct analyzer *z, type_oid type);
+bool literal_values_have_rows(const struct literal_values *v);
 /* A noted type whose fields have other positions in `c`, or nullptr. */
 const Sherd__V1__TypeDesc *literal_values_find_shifted(const struct literal_values *v,
                                                        const struct catalog *c);
