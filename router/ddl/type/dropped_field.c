@@ -264,6 +264,9 @@ struct status *dropped_fields_admit_table(struct ddl *d, uint32_t table_id)
         TRY(mark_cleared(d, type->id));
         type = table_find_uncleared(d->catalog, table_now(d, table_id));
     }
+    if (type == nullptr) {
+        return nullptr;
+    }
     struct status *st = table_check_cleared_keys(&d->x->env, table_now(d, table_id));
     return st == nullptr || strcmp(st->sqlstate, "55000") != 0
                ? st
