@@ -168,7 +168,7 @@ static struct status *see_fields(struct survey *s, const Sherd__V1__TableDesc *t
         st != NULL && partition_key_find_uncleared(x->env.catalog, t) != NULL
             ? arena_strdup(x->arena, st->hint)
             : arena_printf(x->arena, "REINDEX TABLE %s;%s", name,
-                           meta_version(x->env.router->meta)->now >= CLEARED_SINCE_VERSION
+                           version_has(meta_version(x->env.router->meta), FEATURE_CLEARED_FIELDS)
                                ? ""
                                : " -- after sherd upgrade finish");
     status_free(st);

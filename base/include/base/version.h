@@ -46,6 +46,7 @@
     X(COLLATED_PATTERNS, 13, "ILIKE with ANY or ALL under this collation")                         \
     X(PENDING_MOVES, 13, "recording moves of rows and key changes in their tables")                \
     X(ROLE_IDS, 13, "referring to a role by its id")                                               \
+    X(CLEARED_FIELDS, 13, "removing a dropped field from stored values")                           \
     X(CATALOG_SNAPSHOTS, 13, "reading the catalog as of a snapshot")
 
 enum version_feature {

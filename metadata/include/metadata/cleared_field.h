@@ -12,9 +12,6 @@
 /* No type has it: an interval's precision is at most 6. Plans can carry it, unlike a negative one. */
 constexpr int32_t TYPMOD_CLEARED = INT32_MAX - 1;
 
-/* The cluster version from which the mark is set. */
-constexpr uint32_t CLEARED_SINCE_VERSION = 13;
-
 static inline bool field_is_cleared(const Sherd__V1__TypeField *f)
 {
     return f->dropped && f->typmod == TYPMOD_CLEARED;

@@ -196,7 +196,7 @@ static bool has_own_uncleared(const Sherd__V1__TypeDesc *type)
 /* Until the upgrade is finished, the previous release can store uncleared values whatever the mark says. */
 static bool may_mark(const struct ddl *d)
 {
-    return meta_version(d->router->meta)->now >= CLEARED_SINCE_VERSION;
+    return version_has(meta_version(d->router->meta), FEATURE_CLEARED_FIELDS);
 }
 
 struct status *dropped_fields_clear(struct ddl *d, uint32_t id)
