@@ -1,6 +1,7 @@
 /* The only place where a lower layer is connected to a higher one. README.md shows the layers. */
 #include "router_hooks.h"
 
+#include "analyze/routine/index_code.h"
 #include "archive/archive.h"
 #include "cron/cron.h"
 #include "ddl/hooks.h"
@@ -52,9 +53,21 @@ static void close_large_object(struct session *s, uint32_t oid)
     descriptors_close_object(session_descriptors(s), oid);
 }
 
+static struct ddl_notices mark_notices(const struct session *s)
+{
+    struct notices_mark mark = notices_raised(s);
+    return (struct ddl_notices){mark.count, mark.hash};
+}
+
+static void undo_notices(struct session *s, struct ddl_notices mark)
+{
+    notices_undo_to(s, (struct notices_mark){mark.count, mark.hash});
+}
+
 static const struct schema_hooks for_schema = {
     .count_other_waits = advisory_edge_count,
     .add_other_waits = advisory_edges,
+    .index_code_is_current = index_code_is_current,
 };
 
 static const struct ddl_hooks for_ddl = {
@@ -71,6 +84,8 @@ static const struct ddl_hooks for_ddl = {
     .session.validate_routine = routine_validate,
     .session.check_setting = settings_assignment,
     .session.warn_now = notices_warn_now,
+    .session.mark_notices = mark_notices,
+    .session.undo_notices = undo_notices,
     .session.close_large_object = close_large_object,
     .session.moment_of = past_moment_of,
     .session.run_script = session_run_script,

@@ -118,6 +118,17 @@ const char *catalog_reads_culprit(const struct catalog *overlay)
     return overlay->reads->culprit;
 }
 
+static void set_culprit(struct catalog_reads *reads, const char *name)
+{
+    mem_free(reads->culprit);
+    reads->culprit = name != NULL ? mem_strdup(name) : NULL;
+}
+
+void catalog_reads_blame(const struct catalog *overlay, const char *name)
+{
+    set_culprit(overlay->reads, name);
+}
+
 /* ---- recording ---- */
 
 static bool is_term(struct slice key)
@@ -232,8 +243,7 @@ static const ProtobufCMessage *descriptor_by_term(const struct catalog *c, struc
 static bool blame(const struct repetition *x, const ProtobufCMessage *m)
 {
     const char *const *name = (const char *const *)field_of(m, "name");
-    mem_free(x->reads->culprit);
-    x->reads->culprit = name != NULL ? mem_strdup(*name) : NULL;
+    set_culprit(x->reads, name != NULL ? *name : "");
     return false;
 }
 
@@ -252,12 +262,13 @@ static bool name_holds(const struct repetition *x, struct slice name)
 {
     const struct omap_entry *was = omap_get(&x->read->base->map, name);
     const struct omap_entry *is = omap_get(&x->check->now->map, name);
-    if (was == NULL && is == NULL) {
+    if (was == NULL && (is == NULL || x->check->ignores_names)) {
         return true;
     }
-    if (was != NULL && is != NULL && slice_eq(omap_entry_value(was), omap_entry_value(is))) {
+    if (x->check->ignores_names ||
+        (was != NULL && is != NULL && slice_eq(omap_entry_value(was), omap_entry_value(is)))) {
         return descriptor_holds(x, descriptor_at(x->read->base, omap_entry_value(was)),
-                                descriptor_at(x->check->now, omap_entry_value(is)));
+                                descriptor_at(x->check->now, omap_entry_value(was)));
     }
     return blame(x, descriptor_by_term(is != NULL ? x->check->now : x->read->base, name));
 }
@@ -334,8 +345,7 @@ struct status *catalog_reads_check(struct fiber *f, const struct catalog *overla
                                    const struct read_check *check, bool *out_holds)
 {
     struct repetition x = {.reads = overlay->reads, .check = check};
-    mem_free(x.reads->culprit);
-    x.reads->culprit = NULL;
+    set_culprit(x.reads, NULL);
     *out_holds = true;
     for (x.read = x.reads->newest;
          *out_holds && x.read != NULL && (!check->only_open || x.read->mark == MARK_OPEN);

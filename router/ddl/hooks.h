@@ -7,6 +7,11 @@
 
 struct running_script;
 
+/* A place in the notices of the client's statement. */
+struct ddl_notices {
+    uint64_t count, hash;
+};
+
 struct ddl_session_hooks {
     /* identity_resolve() and identity_switch() of session/identity.h. */
     struct authority (*resolve)(struct session *s, const struct catalog *c, struct authority a);
@@ -33,6 +38,9 @@ struct ddl_session_hooks {
                                        const Sherd__V1__RoutineDesc *r);
     /* Sends a warning to the client at once, and frees it. */
     struct status *(*warn_now)(struct fiber *f, struct session *s, struct status *st);
+    /* The place after the last notice, and the way back to it, which forgets the later ones. */
+    struct ddl_notices (*mark_notices)(const struct session *s);
+    void (*undo_notices)(struct session *s, struct ddl_notices mark);
     /* Closes the descriptors of a large object that is removed. */
     void (*close_large_object)(struct session *s, uint32_t oid);
     /* Ends all sessions of a database on all routers, or none if s may not end one of them. */

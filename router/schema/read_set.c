@@ -12,6 +12,7 @@
 #include "metadata/table_ids.h"
 #include "name_users.h"
 #include "schema_txn_impl.h"
+#include "temporary_reads.h"
 #include "txn/txn_uses.h"
 
 enum { LISTED_KEYS_MAX = 256 };
@@ -76,15 +77,87 @@ static enum read_verdict judge(void *txn, const ProtobufCMessage *was, const Pro
                                                                          : READ_IS_STALE;
 }
 
-struct status *read_set_conflict(const struct schema_txn *s)
+/* `temporary` is what temporary_reads_begin() has filled in. */
+static enum read_verdict judge_temporary(void *temporary, const ProtobufCMessage *was,
+                                         const ProtobufCMessage *is, bool is_hit)
+{
+    enum read_verdict verdict = judge(NULL, was, is, is_hit);
+    if (verdict != READ_IS_STALE) {
+        return verdict;
+    }
+    bool are_tables =
+        was != NULL && is != NULL && was->descriptor == &sherd__v1__table_desc__descriptor;
+    bool matters = are_tables ? !is_hit && !reads_alike((const Sherd__V1__TableDesc *)was,
+                                                        (const Sherd__V1__TableDesc *)is)
+                              : temporary_reads_are_hurt(temporary, was, is);
+    return matters ? READ_IS_STALE : READ_HOLDS;
+}
+
+/* ---- errors ---- */
+
+/* `name` is as catalog_reads_culprit() gives it. */
+static struct status *conflict_over(const char *name)
 {
     struct status *st = status_hint(
         status_new(CONFLICT,
                    "could not serialize access: the schema was changed by another session"),
         "The transaction might succeed if retried.");
-    const char *name = catalog_reads_culprit(s->overlay);
+    if (name != NULL && name[0] == '\0') {
+        return status_detail(st, "It has changed the default privileges.");
+    }
     return name != NULL ? status_detail(st, "It has created, changed or dropped \"%s\".", name)
                         : st;
+}
+
+/* NULL if the catalog has no such object. */
+static const char *name_of_id(const struct catalog *c, uint32_t id)
+{
+    const Sherd__V1__TableDesc *table = catalog_table_by_id(c, id);
+    const Sherd__V1__TypeDesc *type = catalog_type_by_id(c, id);
+    const Sherd__V1__RoutineDesc *routine = catalog_routine_by_id(c, id);
+    const Sherd__V1__SequenceDesc *sequence = catalog_sequence_by_id(c, id);
+    const Sherd__V1__SchemaDesc *schema = catalog_schema_by_id(c, id);
+    const Sherd__V1__RoleDesc *role = catalog_role_by_id(c, id);
+    const char *names[] = {
+        table != NULL ? table->name : NULL,     type != NULL ? type->name : NULL,
+        routine != NULL ? routine->name : NULL, sequence != NULL ? sequence->name : NULL,
+        schema != NULL ? schema->name : NULL,   role != NULL ? role->name : NULL};
+    const char *name = NULL;
+    for (size_t i = 0; name == NULL && i < sizeof(names) / sizeof(names[0]); i++) {
+        name = names[i];
+    }
+    return name;
+}
+
+/* The name of the object that the key belongs to, or NULL. */
+static const char *name_of_key(const struct schema_txn *s, struct slice key)
+{
+    const struct key_info *k = key_info_of(key);
+    if (k->kind == KEY_KIND_ROLE) {
+        return arena_strndup(s->arena, (const char *)key.data + k->prefix.len,
+                             key.len - k->prefix.len);
+    }
+    uint32_t id = k->kind == KEY_KIND_TYPE_USE ? get_u32(key.data + k->prefix.len)
+                                               : key_ids_of(key, slice_str("")).object;
+    const char *name = name_of_id(s->base, id);
+    return name != NULL ? name : name_of_id(catalog_reads_first_base(s->overlay), id);
+}
+
+struct status *read_set_conflict_over(const struct schema_txn *s, struct slice key)
+{
+    return conflict_over(name_of_key(s, key));
+}
+
+struct status *read_set_refusal(const struct schema_txn *s, const struct change *c)
+{
+    const char *name = catalog_reads_culprit(s->overlay);
+    for (size_t i = 0; name == NULL && i < c->txn.n_compares; i++) {
+        struct slice key = pb_slice(c->txn.compares[i]->key);
+        uint64_t revision = 0;
+        (void)meta_get(s->router->meta, key, NULL, &revision);
+        name = revision != c->txn.compares[i]->mod_revision ? name_of_key(s, key) : NULL;
+    }
+    return conflict_over(name);
 }
 
 /* ---- statements ---- */
@@ -178,7 +251,8 @@ static struct status *check_statement(struct fiber *f, struct read_scope scope)
     bool holds = true;
     TRY(catalog_reads_check(f, s->overlay, &check, &holds));
     /* A statement that has added nothing to the transaction may have worked in other ones, as REINDEX does. */
-    return holds || schema_mark(s) == scope.mark ? NULL : read_set_conflict(s);
+    return holds || schema_mark(s) == scope.mark ? NULL
+                                                 : conflict_over(catalog_reads_culprit(s->overlay));
 }
 
 struct status *read_set_end(struct fiber *f, struct read_scope scope, struct status *outcome)
@@ -229,7 +303,7 @@ static void list_writes(const struct catalog *now, const Sherd__V1__MetaTxnReque
 }
 
 struct status *read_set_check(struct fiber *f, struct router *r, const struct schema_txn *s,
-                              const struct change *c, bool has_more, struct read_conditions *out)
+                              struct change *c, bool has_more, struct read_conditions *out)
 {
     SCOPED_CATALOG(now, r);
     *out = (struct read_conditions){.holds = true, .revision = meta_complete_revision(r->meta)};
@@ -245,11 +319,19 @@ struct status *read_set_check(struct fiber *f, struct router *r, const struct sc
     if (!has_reads) {
         return NULL;
     }
-    if (name_users_are_missed(now, s, c)) {
+    catalog_reads_ids(s->overlay, &out->read_ids);
+    struct read_check check = {.now = now, .judge = judge};
+    struct temporary_reads temporary = {};
+    if (!has_more && temporary_reads_begin(&temporary, s, c)) {
+        temporary_reads_excuse(&temporary, s, now, c);
+        check = (struct read_check){
+            .now = now, .ignores_names = true, .judge = judge_temporary, .ctx = &temporary};
+    }
+    const char *missed = name_users_missed(now, s, c);
+    if (missed != NULL) {
+        catalog_reads_blame(s->overlay, missed);
         out->holds = false;
         return NULL;
     }
-    catalog_reads_ids(s->overlay, &out->read_ids);
-    return catalog_reads_check(f, s->overlay, &(struct read_check){.now = now, .judge = judge},
-                               &out->holds);
+    return catalog_reads_check(f, s->overlay, &check, &out->holds);
 }

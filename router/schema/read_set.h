@@ -16,8 +16,8 @@
  *  - those of privileges other than default ones, and of roles, databases, comments and extensions. See
  *    references.h, role_uses.h, logging.h and ddl/access/permit.h for them.
  *
- * A transaction that changes only temporary objects, and gives them no user's type or function, is not checked at
- * its commit.
+ * A transaction that changes only temporary objects is no migration. Its commit follows temporary_reads.h, and is not
+ * checked at all if it gives them no user's type or function.
  */
 #ifndef ROUTER_SCHEMA_READ_SET_H
 #define ROUTER_SCHEMA_READ_SET_H
@@ -45,12 +45,16 @@ struct read_conditions {
     struct buf read_ids, written_ids;
 };
 
-/* For the commit of c, which is only the first part of the change if `has_more` is set. `s` may be NULL. The
- * caller frees the buffers. */
+/* For the commit of c, which is only the first part of the change if `has_more` is set. `s` may be NULL. It may
+ * replace the comparisons of c. The caller frees the buffers. */
 struct status *read_set_check(struct fiber *f, struct router *r, const struct schema_txn *s,
-                              const struct change *c, bool has_more,
+                              struct change *c, bool has_more,
                               struct read_conditions *out) STATUS_MUST_CHECK;
-/* The error for a transaction that has lost to another schema change. */
-struct status *read_set_conflict(const struct schema_txn *s) STATUS_MUST_CHECK;
+/* The error for a transaction that has lost to another one's change of the key. */
+struct status *read_set_conflict_over(const struct schema_txn *s,
+                                      struct slice key) STATUS_MUST_CHECK;
+/* The error for a commit of c that was refused, by read_set_check() or by a comparison. */
+struct status *read_set_refusal(const struct schema_txn *s,
+                                const struct change *c) STATUS_MUST_CHECK;
 
 #endif

@@ -250,7 +250,7 @@ struct status *schema_check_rights(struct schema_txn *s)
         const struct schema_op *op = &s->ops[i];
         if (op->kind == SCHEMA_COMPARE && holds_rights(op->key) && log_has(s, op->key) &&
             op->revision != catalog_mod_revision(s->base, op->key)) {
-            return read_set_conflict(s);
+            return read_set_conflict_over(s, op->key);
         }
     }
     s->may_hide_change = false;
@@ -985,7 +985,7 @@ static struct status *decide(struct fiber *f, void *ctx, uint32_t attempt, uint6
         return s->has_cleanup && !lacks_space(st) ? learn_outcome(f, s, st) : st;
     }
     if (!is_done) {
-        return read_set_conflict(s);
+        return read_set_refusal(s, &c);
     }
     s->has_decided = true;
     crash_at(CRASH_SCHEMA_COMMITTED);

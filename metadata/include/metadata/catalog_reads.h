@@ -43,6 +43,8 @@ enum read_verdict {
 struct read_check {
     const struct catalog *now; /* the committed catalog in which the reads are repeated */
     bool only_open;
+    bool
+        ignores_names; /* A lookup by name counts only as a read of the descriptor that it has found. */
     /* Judges two states of one descriptor, which may be the same. Either may be NULL, but not both.
      * `is_hit` tells that a search has found it. */
     enum read_verdict (*judge)(void *ctx, const ProtobufCMessage *was, const ProtobufCMessage *is,
@@ -54,8 +56,10 @@ struct read_check {
 struct status *catalog_reads_check(struct fiber *f, const struct catalog *overlay,
                                    const struct read_check *check,
                                    bool *out_holds) STATUS_MUST_CHECK;
-/* The name of the descriptor for which a check has last failed, or NULL. */
+/* The name of the descriptor for which a check has last failed, or NULL. It is empty for a list of privileges. */
 const char *catalog_reads_culprit(const struct catalog *overlay);
+/* Sets it, for a check of the caller's own. */
+void catalog_reads_blame(const struct catalog *overlay, const char *name);
 
 /* ---- for metadata/id_conditions.h ---- */
 

@@ -584,8 +584,13 @@ static struct status *run_with_owners_code(struct ddl *d, const PgQuery__Node *n
 
 /* A statement takes its locks when it changes a table. If it fails before that, or finds nothing to do, it may have
  * judged a definition that another transaction is replacing. It then waits, and starts over with CONFLICT. */
-static struct status *confirm_outcome(struct ddl *d, const PgQuery__Node *n, struct status *st)
+static struct status *run_confirmed(struct ddl *d, const PgQuery__Node *n)
 {
+    const struct ddl_session_hooks *hooks = &ddl_hooks(d)->session;
+    struct session *session = d->x->env.session;
+    struct ddl_notices said =
+        session != NULL ? hooks->mark_notices(session) : (struct ddl_notices){};
+    struct status *st = run_with_owners_code(d, n);
     bool may_be_outdated =
         st == NULL ? n->node_case == N(ALTER_TABLE_STMT) || n->node_case == N(INDEX_STMT) ||
                          n->node_case == N(DROP_STMT)
@@ -599,6 +604,9 @@ static struct status *confirm_outcome(struct ddl *d, const PgQuery__Node *n, str
         return st;
     }
     status_free(st);
+    if (session != NULL) { /* It may not be skipping anything after all. */
+        hooks->undo_notices(session, said);
+    }
     return schema_wait_for_job(d->f, d->schema, job);
 }
 
@@ -630,7 +638,7 @@ struct status *ddl_run_permitted(struct ddl *d, const PgQuery__Node *n)
     d->permit = &own;
     struct read_scope reads = begin_reads(d);
     struct status *st = ddl_is_super(d) ? NULL : permit_statement(d, n);
-    st = st != NULL ? st : confirm_outcome(d, n, run_with_owners_code(d, n));
+    st = st != NULL ? st : run_confirmed(d, n);
     st = read_set_end(d->f, reads, st);
     st = st != NULL || has_committed(d, n, mark) ? st : permit_again(d);
     d->permit = outer;

@@ -6,9 +6,17 @@
  *
  * A membership that an outside login has granted *follows a group*, until somebody grants it by hand.
  * Such a login changes no other membership.
+ *
+ * A change of a membership writes only the member, so several roles can join or leave one group at once.
+ * It compares the group, and puts the group's use key (schema/role_uses.h). A statement that has to see all
+ * members compares that key.
  */
 #include "access.h"
 #include "login_source.h"
+
+#include "schema/role_uses.h"
+#include "schema/schema_log.h"
+#include "schema/schema_txn_impl.h"
 
 bool login_sources_have(const char *sources, const char *source)
 {
@@ -258,6 +266,57 @@ static struct status *follow_lost_admin(struct ddl *d, uint32_t of, uint32_t gra
     return NULL;
 }
 
+static bool put_use_key(const struct role_use *use, const struct schema_txn *s,
+                        const struct catalog *now, struct change *c)
+{
+    const Sherd__V1__RoleDesc *group =
+        catalog_role(now, slice_str((const char *)use->key.data + strlen("role/")));
+    struct slice own = {};
+    /* A role that is missing is the transaction's own, or else its comparison fails. */
+    if (group != NULL && !schema_logged_value(s, role_use_key(c->a, group->oid), &own)) {
+        change_put(c, role_use_key(c->a, group->oid), slice_str(ROLE_IN_USE));
+    }
+    return true;
+}
+
+static void use_group(struct ddl *d, const Sherd__V1__RoleDesc *group)
+{
+    struct role_use *use = ARENA_NEW(d->schema->arena, struct role_use);
+    *use =
+        (struct role_use){.key = slice_str(arena_printf(d->schema->arena, "role/%s", group->name)),
+                          .confirm = put_use_key};
+    ddl_compare(d, use->key);
+    role_uses_push(d->schema, use);
+}
+
+/* Grants at once must not form a cycle. One that could has to write a role that the group leads to. */
+static void compare_groups_above(struct ddl *d, uint32_t group)
+{
+    uint32_t *above = NULL;
+    size_t count = 0;
+    set_id(d, &above, &count, group, true);
+    for (size_t at = 0; at < count; at++) {
+        const Sherd__V1__RoleDesc *r = catalog_role_by_id(d->catalog, above[at]);
+        if (r != NULL && at > 0) {
+            ddl_compare(d, slice_str(arena_printf(d->a, "role/%s", r->name)));
+        }
+        for (size_t i = 0; r != NULL && i < role_group_count(r); i++) {
+            set_id(d, &above, &count, role_group(d->catalog, r, i), true);
+        }
+    }
+}
+
+/* The transaction conflicts with every other change of the group's members. It takes a new catalog. */
+static void claim_members(struct ddl *d, const Sherd__V1__RoleDesc *group)
+{
+    struct slice key = role_use_key(d->a, group->oid);
+    uint64_t revision = 0;
+    role_put(d, group);
+    (void)meta_get(d->router->meta, key, NULL, &revision);
+    ddl_compare_revision(d, key, revision);
+    ddl_refresh_catalog(d);
+}
+
 static struct status *change(struct ddl *d, uint32_t of, uint32_t member,
                              const struct member_request *q)
 {
@@ -289,12 +348,22 @@ static struct status *change(struct ddl *d, uint32_t of, uint32_t member,
     }
     prune_options(d, r);
     role_put(d, r);
+    if (q->is_grant) {
+        compare_groups_above(d, of);
+    }
+    /* The previous release notices only a write of the group. So does a RENAME, which has to follow revoked_groups. */
+    if (d->schema == NULL || !version_has(meta_version(d->router->meta), FEATURE_ROLE_IDS) ||
+        r->n_revoked_groups > old->n_revoked_groups) {
+        role_put(d, group);
+    } else {
+        use_group(d, group);
+    }
     /* A login that follows its groups must not fail. As in 15, it leaves what the role has granted. */
     if (d->x->env.postgres_version >= 17 && source == NULL &&
         membership_of(d->catalog, old, of).is_admin && !membership_of(d->catalog, r, of).is_admin) {
+        claim_members(d, group);
         TRY(follow_lost_admin(d, of, member, q->cascades));
     }
-    role_put(d, group); /* Two grants at once must not form a cycle. */
     return ddl_apply(d);
 }
 

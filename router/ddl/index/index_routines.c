@@ -10,6 +10,7 @@
 #include "catalog/routine_uses.h"
 #include "ddl/routine/routine.h"
 #include "ddl/search/search.h"
+#include "metadata/catalog_reads.h"
 #include "sql/sql_json.h"
 
 /* ---- new keys ---- */
@@ -238,10 +239,13 @@ struct outdated {
 static bool see_table(void *ctx, const Sherd__V1__TableDesc *t)
 {
     struct outdated *o = ctx;
+    /* Most tables are unrelated to the statement. schema/name_users.h repeats this test at the commit. */
+    bool was_recording = catalog_reads_record(o->d->catalog, false);
     if (t->index_code != NULL && t->database_id == o->d->x->env.database_id &&
         !index_code_is_current(o->d->catalog, t)) {
         buf_put_u32(&o->ids, t->id);
     }
+    (void)catalog_reads_record(o->d->catalog, was_recording);
     return true;
 }
 

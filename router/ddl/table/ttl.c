@@ -16,6 +16,7 @@
 #include "ddl/access/calls.h"
 #include "ddl/literals.h"
 #include "ddl/routine/routine.h"
+#include "metadata/catalog_reads.h"
 #include "print/print.h"
 #include "sql/datetime.h"
 
@@ -325,6 +326,31 @@ static struct status *check_same_calls(struct ddl *d, const Sherd__V1__TableDesc
     return NULL;
 }
 
+/* Whether the statement has changed the number of overloads of a routine that is called. */
+static bool changes_overloads(struct ddl *d, struct catalog *before, const struct literals *calls)
+{
+    struct plan_env then = stored_env(d, before), now = stored_env(d, d->catalog);
+    bool changes = false;
+    for (int i = 0; i < calls->n && !changes; i++) {
+        const Sherd__V1__RoutineDesc *r = catalog_routine_by_id(before, calls->v[i].routine);
+        changes = r != NULL && routines_named(&then, d->a, r->schema_id, r->name).n !=
+                                   routines_named(&now, d->a, r->schema_id, r->name).n;
+    }
+    return changes;
+}
+
+/* Most expressions have nothing to do with the statement, so it does not rely on what they refer to. */
+static bool is_unrelated(struct ddl *d, struct catalog *before, const Sherd__V1__TableDesc *t)
+{
+    struct literals calls = {.a = d->a};
+    bool was_recording = catalog_reads_record(d->catalog, false);
+    bool is =
+        !status_consume(check_expiry(d, before, catalog_table_by_id(before, t->id), &calls)) &&
+        !status_consume(check_same_calls(d, t, &calls)) && !changes_overloads(d, before, &calls);
+    (void)catalog_reads_record(d->catalog, was_recording);
+    return is;
+}
+
 static struct status *follow(struct ddl *d, struct catalog *before, const Sherd__V1__TableDesc *t)
 {
     const Sherd__V1__TableDesc *old = catalog_table_by_id(before, t->id);
@@ -366,7 +392,7 @@ struct status *ttls_follow(struct ddl *d, struct catalog *before, const PgQuery_
         const Sherd__V1__TableDesc *t = catalog_table_by_id(d->catalog, all.v[i].id);
         if (expression_of(t) != NULL && t->database_id == d->x->env.database_id &&
             had_expression(before, t)) {
-            TRY(follow(d, before, t));
+            TRY(is_unrelated(d, before, t) ? NULL : follow(d, before, t));
             TRY(turn_share(d->f));
         }
     }

@@ -90,6 +90,11 @@ struct status *notices_warn_now(struct fiber *f, struct session *s, struct statu
     return is_wanted && s->sink->flush_notices != NULL ? s->sink->flush_notices(f, s->sink) : NULL;
 }
 
+struct notices_mark notices_raised(const struct session *s)
+{
+    return s->inner.notices.raised;
+}
+
 void notices_undo_to(struct session *s, struct notices_mark mark)
 {
     struct held_notices *held = &s->inner.notices;

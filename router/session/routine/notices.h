@@ -44,6 +44,8 @@ void notices_add(struct session *s, struct status *st, const char *severity);
 /* For advice that is useless once the statement has ended. It is neither held nor compared. Takes st. */
 struct status *notices_warn_now(struct fiber *f, struct session *s,
                                 struct status *st) STATUS_MUST_CHECK;
+/* The mark after the last notice of this try. */
+struct notices_mark notices_raised(const struct session *s);
 /* Forgets those that were raised after the mark. */
 void notices_undo_to(struct session *s, struct notices_mark mark);
 /* At the end of a try: a conflict if the client has received notices that this try has not raised. */

@@ -38,7 +38,7 @@ OBJECTS = {
     "trg": "CREATE TRIGGER trg BEFORE INSERT ON u FOR EACH ROW EXECUTE FUNCTION tg()",
     "pub_p": "CREATE PUBLICATION pub_p FOR TABLE t",
 }
-FREE_NAMES = ("n", "n2", "ix", "p1", "p2", "mra", "s2", "new_r", "new_p")
+FREE_NAMES = ("n", "n2", "ix", "p1", "p2", "mra", "s2", "new_r", "n2_r", "new_p")
 
 MIGRATIONS = """
 ALTER TYPE en RENAME VALUE 'a' TO 'c'
@@ -268,13 +268,25 @@ COMMENT ON SCHEMA sc IS 'schema'
 
 # What sessions that are otherwise unrelated may all use.
 COMMON = "CREATE TYPE public.mood AS ENUM ('calm'); CREATE TABLE public.parent (id int PRIMARY KEY);" \
-         "CREATE FUNCTION public.twice(int) RETURNS int IMMUTABLE RETURN $1 * 2"
+         "CREATE FUNCTION public.twice(int) RETURNS int IMMUTABLE RETURN $1 * 2; CREATE ROLE team_r"
 USES_OF_COMMON = [
     "CREATE TABLE n2 (m public.mood DEFAULT 'calm', k int CHECK (public.twice(k) > 0))",
     "CREATE TABLE n2 (k int REFERENCES public.parent)",
     "CREATE TABLE n2 (k int); CREATE INDEX ON n2 (public.twice(k))",
     "CREATE VIEW n2 AS TABLE public.parent",
+    "CREATE ROLE n2_r IN ROLE team_r",
 ]
+# The first is an application's transaction, and the second a migration of what it uses.
+BESIDE_TEMPORARY = ([
+    "CREATE TEMPORARY TABLE scratch (m public.mood DEFAULT 'calm') ON COMMIT DROP",
+    "CREATE TEMPORARY TABLE scratch (m public.mood, LIKE public.parent INCLUDING ALL) ON COMMIT DROP",
+    "CREATE TEMPORARY TABLE scratch ON COMMIT DROP AS SELECT public.twice(id), 'calm'::public.mood FROM public.parent",
+], [
+    "ALTER TYPE public.mood ADD VALUE 'glad'",
+    "ALTER DEFAULT PRIVILEGES GRANT SELECT ON TABLES TO PUBLIC; ALTER DEFAULT PRIVILEGES REVOKE SELECT ON TABLES FROM PUBLIC",
+    "CREATE INDEX ON public.parent (id)",
+    "CREATE OR REPLACE FUNCTION public.twice(int) RETURNS int IMMUTABLE RETURN $1 + $1",
+])
 
 OWN = "IN (SELECT oid FROM pg_namespace WHERE nspname !~ '^(pg_|information_schema|sherd)')"
 RELATIONS = f"SELECT oid::regclass FROM pg_class WHERE relkind IN ('r', 'm', 'v') AND relnamespace {OWN}"

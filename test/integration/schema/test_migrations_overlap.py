@@ -20,7 +20,7 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 
 from cluster import Cluster
-from overlap_rows import COMMON, DESCRIPTIONS, FREE_NAMES, MIGRATIONS, OBJECTS, RELATIONS, USES_OF_COMMON
+from overlap_rows import BESIDE_TEMPORARY, COMMON, DESCRIPTIONS, FREE_NAMES, MIGRATIONS, OBJECTS, RELATIONS, USES_OF_COMMON
 from postgres import Postgres
 from waiting import Failed, expect
 from wire import Wire, fields, row
@@ -205,11 +205,12 @@ class Worker:
         raise Failed(f"no serial order has this result {dump_error}")
 
     def unrelated(self, rng, log):
-        """Each session has its own objects: under the same names in its own schema, or under its own names in one schema."""
+        """Each session has its own objects: under the same names in its own schema, or under its own names in one schema.
+        Or one of them has only temporary objects."""
         has_own_schema = rng.random() < 0.5
         renamed = "^sc$|^s2$|_[rp]$" if has_own_schema else "."
-        migrations, setups, homes = [], [COMMON], [f"home{i}" if has_own_schema else "main" for i in range(2)]
-        parts = [rng.choice([sql for sql in MIGRATIONS if not re.search(r"_p\b|###|\bip\b", sql)]) for _ in range(2)]
+        migrations, setups, homes = [], [self.own(COMMON)], [f"home{i}" if has_own_schema else "main" for i in range(2)]
+        parts = [rng.choice([sql for sql in MIGRATIONS if not re.search(r"_p\b|###", sql)]) for _ in range(2)]
         for i, home in enumerate(homes):
             def rename(sql, i=i):
                 return self.own(NAME.sub(lambda m: f"x{i}{m[0]}" if re.search(renamed, m[0]) else m[0], sql))
@@ -217,6 +218,8 @@ class Worker:
             statements = [sql for part in chosen for sql in statements_of(part)]
             setups.append(f"CREATE SCHEMA IF NOT EXISTS {home}; SET LOCAL search_path = {home}; {rename(setup_for(rng, statements))}")
             migrations.append(list(map(rename, statements)))
+        if rng.random() < 0.25:
+            migrations = [statements_of(rng.choice(choices)) for choices in BESIDE_TEMPORARY]
         log.extend(setups)
         self.reset("; ".join(setups))
         sessions, _ = self.run_sessions(rng, migrations, homes, log)

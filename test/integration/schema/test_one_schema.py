@@ -335,6 +335,90 @@ def overlapping_migrations_do_not_miss_each_other(p):
     expect(got == (True, [("1",)]), got)
 
 
+def overlap(p, first, second):
+    """`second` commits while `first` is open. Returns the SQLSTATE and the detail of the commit of `first`, or None."""
+    p.app.rows("BEGIN; " + first)
+    p.admin.rows(second)
+    errors = [fields(body) for kind, body in p.app.query("COMMIT") if kind == b"E"]
+    return (errors[0]["C"], errors[0].get("D", "")) if errors else None
+
+
+def expect_overlaps(p, cases):
+    """The third part of a case is a word of the conflict's detail, or None if both must commit."""
+    outcomes = [(first, second, word, overlap(p, first, second)) for first, second, word in cases]
+    wrong = [(first, second, got) for first, second, word, got in outcomes
+             if not (got is None if word is None else got and got[0] == "40001" and word in got[1])]
+    expect(not wrong, "\n".join(map(str, wrong)))
+
+
+def a_shared_word_is_no_conflict(p):
+    tenant = """CREATE FUNCTION norm(text) RETURNS text IMMUTABLE LANGUAGE sql AS 'SELECT lower($1)';
+        CREATE TABLE users (id int PRIMARY KEY, email text, seen date); CREATE UNIQUE INDEX ON users (norm(email));
+        CREATE FUNCTION due(date) RETURNS date IMMUTABLE RETURN $1 + 1; ALTER TABLE users SET (ttl_expiration_expression = 'due(seen)')"""
+    later = """CREATE OR REPLACE FUNCTION due(date) RETURNS date IMMUTABLE RETURN $1 + 2;
+        CREATE OR REPLACE FUNCTION norm(text) RETURNS text IMMUTABLE LANGUAGE sql AS 'SELECT lower(trim($1))' """
+    p.admin.rows("CREATE SCHEMA a; CREATE SCHEMA b; SET search_path = b")
+    p.app.rows("SET search_path = a")
+    expect_overlaps(p, [(tenant, tenant, None), (later, later, None),
+                        ("CREATE DOMAIN email AS text", "TRUNCATE users", None),
+                        ("CREATE DOMAIN b.email AS text; CREATE DOMAIN b.seen AS date", "ALTER TABLE users ADD z int", None),
+                        ("CREATE TABLE n ()", "CREATE FUNCTION norm(int) RETURNS int IMMUTABLE RETURN 1", None),
+                        ("CREATE FUNCTION b.lower(int) RETURNS int IMMUTABLE RETURN 1",
+                         "CREATE TABLE more (s text); CREATE INDEX ON more (norm(s))", '"'),
+                        ("ALTER FUNCTION b.due RENAME TO late",
+                         "CREATE TABLE log (d date) WITH (ttl_expiration_expression = 'due(d)')", '"log"')])
+
+
+def temporary_objects_are_no_migration(p):
+    p.admin.rows("""CREATE TYPE mood AS ENUM ('a'); CREATE DOMAIN amount AS int; CREATE TABLE u (id int PRIMARY KEY, m mood, v int);
+        INSERT INTO u VALUES (1, 'a', 1); CREATE FUNCTION f() RETURNS int RETURN 1; CREATE TABLE ev (k int, m mood) PARTITION BY LIST (k);
+        CREATE TABLE ev0 PARTITION OF ev FOR VALUES IN (0); CREATE TABLE ev1 (LIKE ev); CREATE TABLE ev2 (LIKE ev)""")
+    cases = []
+    for i, end in enumerate(("ON COMMIT DROP", ""), 1):
+        cases += [(f"CREATE TEMP TABLE a{i} (m mood) {end}; INSERT INTO a{i} VALUES ('a')",
+                   f"ALTER DEFAULT PRIVILEGES GRANT {'SELECT' if end else 'INSERT'} ON TABLES TO PUBLIC", None),
+                  (f"CREATE TEMP TABLE b{i} (LIKE u INCLUDING ALL) {end}", "BEGIN; CREATE INDEX ON u (v); COMMIT", None),
+                  (f"CREATE TEMP TABLE c{i} {end} AS SELECT f(), * FROM u",
+                   f"CREATE OR REPLACE FUNCTION f() RETURNS int RETURN {i} + 1", None),
+                  (f"CREATE TEMP TABLE d{i} {end} AS TABLE u", f"ALTER TYPE mood ADD VALUE 'v{i}' BEFORE 'a'", None),
+                  (f"SET TRANSACTION ISOLATION LEVEL READ COMMITTED; CREATE TEMP TABLE e{i} {end} AS TABLE ev",
+                   f"ALTER TABLE ev ATTACH PARTITION ev{i} FOR VALUES IN ({i})", None),
+                  (f"CREATE TEMP TABLE f{i} {end} AS SELECT (-1)::amount", f"ALTER DOMAIN amount ADD CHECK (VALUE <> {i})", '"amount"')]
+    expect_overlaps(p, [*cases, ("CREATE TEMP VIEW w AS SELECT 'a'::mood", "ALTER TYPE mood RENAME VALUE 'a' TO 'z'", '"mood"'),
+                        ("CREATE TEMP TABLE g (i int DEFAULT f()) ON COMMIT DROP", "ALTER FUNCTION f STABLE", None),
+                        ("CREATE TEMP TABLE g (i int DEFAULT f())", "DROP FUNCTION f", '"f"'),
+                        ("ALTER TYPE mood ADD VALUE 'last'", "CREATE TEMP TABLE h ON COMMIT DROP AS TABLE u", None),
+                        ("CREATE TABLE n ()", "ALTER DEFAULT PRIVILEGES GRANT UPDATE ON TABLES TO PUBLIC", "default privileges")])
+
+
+def roles_join_one_group_at_once(p):
+    p.admin.rows("; ".join(f"CREATE ROLE j_{name}" for name in ("g", "r", "s", "a", "b", "c", "d", "gone", "late", "boss")))
+    expect_overlaps(p, [("GRANT j_g TO j_r", "GRANT j_g TO j_s", None),
+                        ("REVOKE j_g FROM j_r", "REVOKE j_g FROM j_s", None),
+                        ("CREATE ROLE j_x IN ROLE j_g", "CREATE ROLE j_y IN ROLE j_g", None),
+                        ("CREATE ROLE j_z; GRANT j_g TO j_z", "DROP ROLE j_y", None),
+                        ("GRANT j_r TO j_s", "GRANT j_s TO j_r", '"j_r"'),
+                        ("GRANT j_g TO j_r", "ALTER ROLE j_r LOGIN", '"j_r"'),
+                        ("GRANT j_a TO j_b; GRANT j_c TO j_d", "SELECT", None),
+                        ("GRANT j_b TO j_c", "GRANT j_d TO j_a", '"j_a"'),
+                        ("GRANT j_gone TO j_r", "DROP ROLE j_gone", '"j_gone"'),
+                        ("DROP ROLE j_late", "GRANT j_late TO j_r", '"j_late"')])
+    for session in p.admin, p.app:
+        session.rows("SET sherd.postgres_version = 17")
+    p.admin.rows("GRANT j_g TO j_boss WITH ADMIN OPTION")
+    revoke, grant = "REVOKE ADMIN OPTION FOR j_g FROM j_boss", "GRANT j_g TO {} GRANTED BY j_boss"
+    expect_overlaps(p, [(revoke, grant.format("j_s"), '"j_g"'), (grant.format("j_r"), revoke + " CASCADE", '"j_g"')])
+
+
+def a_statement_that_waited_does_not_say_that_it_skips(p):
+    p.admin.rows("CREATE TABLE t (i int, j int)")
+    p.admin.rows("BEGIN; ALTER TABLE t DROP j")
+    p.app.begin("ALTER TABLE t ADD IF NOT EXISTS j int")
+    expect(p.waits(p.app, p.admin), "the statement does not wait")
+    p.admin.rows("COMMIT")
+    return [fields(body)["M"] for kind, body in p.app.until(b"Z") if kind in b"NE"], p.app.ask("SELECT j FROM t")
+
+
 def a_cascade_reaches_the_domain_of_another_role(p):
     p.admin.rows("""CREATE ROLE one_schema_author; CREATE FUNCTION f(int) RETURNS int IMMUTABLE RETURN $1;
         ALTER FUNCTION f OWNER TO one_schema_author; CREATE DOMAIN d AS int CHECK (f(VALUE) > 0)""")
@@ -577,12 +661,14 @@ def main():
               the_reads_of_a_schema_change_are_validated, a_writer_gets_present_names, a_new_function_does_not_fail_a_prepared_statement,
               a_schema_change_may_follow_a_catalog_query, a_statement_keeps_its_turn, an_upsert_waits_for_its_index,
               a_schema_change_judges_the_new_schema, a_cascade_reaches_the_domain_of_another_role,
-              a_stable_function_gets_a_usable_snapshot, a_batch_of_rows_can_be_cancelled]
+              a_stable_function_gets_a_usable_snapshot, a_batch_of_rows_can_be_cancelled,
+              a_statement_that_waited_does_not_say_that_it_skips]
     alone = [a_repeated_deadlock_is_reported, retries_share_one_lock_timeout, catalogs_keep_their_snapshot,
              other_transactions_see_fresh_catalogs, a_snapshot_refuses_what_it_would_misread, an_attached_partition_is_a_conflict,
              a_dump_refuses_a_restarted_sequence, only_lone_queries_pass_a_rewrite, a_schema_change_passes_its_own_parse,
-             a_row_value_follows_its_type, a_prepared_row_does_not_shift,
-             a_dropped_field_decides_nothing, overlapping_migrations_do_not_miss_each_other]
+             a_row_value_follows_its_type, a_prepared_row_does_not_shift, a_dropped_field_decides_nothing,
+             overlapping_migrations_do_not_miss_each_other, a_shared_word_is_no_conflict, temporary_objects_are_no_migration,
+             roles_join_one_group_at_once]
 
     def play(case, ports):
         with contextlib.closing(Wire(ports[0])) as w:
