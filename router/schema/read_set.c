@@ -6,6 +6,7 @@
 #include "catalog/fields.h"
 #include "catalog/names.h"
 #include "catalog/objects.h"
+#include "catalog/role_refs.h"
 #include "logging.h"
 #include "metadata/catalog_reads.h"
 #include "metadata/key_kinds.h"
@@ -73,8 +74,9 @@ static enum read_verdict judge(void *txn, const ProtobufCMessage *was, const Pro
             return READ_IS_SETTLED;
         }
     }
-    return was == is || fields_equal_without(was, is, MAINTAINED_FIELDS) ? READ_HOLDS
-                                                                         : READ_IS_STALE;
+    bool has_got_role_ids = role_refs_have_name(was, NULL) && !role_refs_have_name(is, NULL);
+    unsigned ignored = MAINTAINED_FIELDS | (has_got_role_ids ? FIELD_ROLE : 0);
+    return was == is || fields_equal_without(was, is, ignored) ? READ_HOLDS : READ_IS_STALE;
 }
 
 /* `temporary` is what temporary_reads_begin() has filled in. */

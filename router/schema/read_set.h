@@ -10,11 +10,13 @@
  *
  * These changes do not make a read stale:
  *
- *  - those of fields that the server maintains itself;
+ *  - those of fields that the server maintains itself, and the conversion of roles' names to ids;
  *  - those that a lock of the transaction admits, such as a new index on a table that it reads. They come after
  *    the transaction in the serial order;
  *  - those of privileges other than default ones, and of roles, databases, comments and extensions. See
  *    references.h, role_uses.h, logging.h and ddl/access/permit.h for them.
+ *
+ * COMMENT records nothing, since it needs only that its object still exists (references.h).
  *
  * A transaction that changes only temporary objects is no migration. Its commit follows temporary_reads.h, and is not
  * checked at all if it gives them no user's type or function.

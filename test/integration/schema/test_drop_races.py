@@ -171,6 +171,9 @@ def unrelated_changes_commit(server, admin):
         for conn, statement in zip(sessions, statements):
             query(conn, f"BEGIN; {statement}")
         list(pool.map(lambda conn: query(conn, "COMMIT"), sessions))
+        query(sessions[0], "BEGIN; COMMENT ON TYPE s.e IS 'early'")
+        query(sessions[1], "ALTER TYPE s.e ADD VALUE 'c'")
+        query(sessions[0], "COMMIT")
         query(sessions[0], "BEGIN; DROP SEQUENCE s.n")  # A late comment does not make a drop fail either.
         query(sessions[1], "COMMENT ON SEQUENCE s.n IS 'late'")
         query(sessions[0], "COMMIT")
