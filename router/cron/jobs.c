@@ -171,6 +171,16 @@ static struct status *log_bad_schedule(struct fiber *f, struct internal *own, in
     return internal_script(f, own, "COMMIT");
 }
 
+/* The owner of a database decides what the names in a job mean there. So a copy that is in force only because its
+ * original is gone gets no jobs, unless a superuser owns it. */
+static bool is_chosen(const struct catalog *c, uint32_t database_id)
+{
+    const char *name = cron_stored_setting(c, 0, "cron.database_name");
+    const Sherd__V1__DatabaseDesc *db = catalog_database_by_id(c, database_id);
+    return (name != NULL && name[0] != '\0') ||
+           role_is_super(catalog_role_by_id(c, OWNER_OF(c, db)));
+}
+
 /* This waits until the jobs can run, because a copy is often renamed before that, and a branch should not
  * differ from its parent. The lock lets only one router do it. */
 static struct status *move_jobs_to_copy(struct fiber *f, const struct catalog *c,
@@ -182,7 +192,8 @@ static struct status *move_jobs_to_copy(struct fiber *f, const struct catalog *c
         "(SELECT unnest(reloptions) FROM pg_class WHERE oid = 'cron.job'::regclass); "
         "ALTER TABLE cron.job RESET (" CRON_COPIED_FROM "); COMMIT";
     const Sherd__V1__TableDesc *t = cron_job_table(c);
-    for (size_t i = 0; i < t->n_options && !cron_is_paused(c, t->database_id); i++) {
+    bool may_move = !cron_is_paused(c, t->database_id) && is_chosen(c, t->database_id);
+    for (size_t i = 0; i < t->n_options && may_move; i++) {
         if (slice_has_prefix(slice_str(t->options[i]), slice_str(CRON_COPIED_FROM "="))) {
             return internal_script(f, own, move);
         }

@@ -13,7 +13,7 @@
  *
  * session/functions/row_addresses.h computes addresses, and finds the keys behind them. A stored
  * definition has no marks. It has ctid::tid, which is the address at once. A plain ctid in one that is older than
- * 1.0.0-rc.2 is the primary key.
+ * 1.0.0-rc.2 meant the primary key, and is refused.
  */
 #ifndef ROUTER_ANALYZE_ROW_ADDRESS_H
 #define ROUTER_ANALYZE_ROW_ADDRESS_H

@@ -195,9 +195,21 @@ static struct status *ctid_of(struct analyzer *z, struct scope *sc, struct scope
         names[i] = z->q->vars[columns[i]->index].name;
     }
     bool is_stored = ctid_is_in_definition(z->env);
-    if (z->env->is_new_definition && z->env->view == NULL && !z->is_in_tid_cast) {
+    bool is_new = z->env->is_new_definition && z->env->view == NULL;
+    if (is_new &&
+        it->table->partition_key != NULL) { /* A dump adds the key after the definition. */
+        return status_hint(
+            unsupported(z, location, "the ctid of a partitioned table in a definition"),
+            "Use its primary key.");
+    }
+    if (is_new && !z->is_in_tid_cast) {
         note_binding(z, (struct literal){.location = location, .routine = LITERAL_CTID});
-    } else if (is_stored && !z->is_in_tid_cast) {
+    } else if (is_stored && !z->is_in_tid_cast) { /* It may still be printed and bound. */
+        if (z->env->trace == NULL) {
+            return status_hint(
+                status_new(UNSUPPORTED, "a definition takes ctid for the primary key"),
+                "Drop it, and create it again.");
+        }
         *out = n == 1 ? columns[0] : of_row(z, columns[0], record_make(z, n, columns, names, -1));
         return NULL;
     }

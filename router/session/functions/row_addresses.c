@@ -26,6 +26,8 @@ struct book_entry {
     uint64_t number;
     uint64_t check; /* more bits of the hash, which tell two keys of one address apart */
     bool is_ambiguous;
+    bool
+        is_from_definition; /* A view or a body, which sorts addresses as numbers, gave it out last. */
     struct datum key;
     uint8_t bytes[]; /* of key */
 };
@@ -189,7 +191,7 @@ static struct status *check_page_bound(struct session *s, uint64_t number)
 
 /* ---- from keys to addresses ---- */
 
-static struct status *address_of(struct session *s, enum address_function which,
+static struct status *address_of(struct session *s, enum address_function which, bool is_stored,
                                  const struct datum *key, struct arena *a, struct datum *out)
 {
     if (key->is_null) {
@@ -199,7 +201,7 @@ static struct status *address_of(struct session *s, enum address_function which,
     uint64_t number = 0, check = 0;
     TRY(number_of_key(a, key, &number, &check));
     if (which == ADDRESS_GIVE) {
-        (void)remember(s, number, check, key);
+        remember(s, number, check, key)->is_from_definition = is_stored;
         note_page(s, number);
     } else if (which == ADDRESS_FOUND) {
         TRY(refuse_ambiguous(remember(s, number, check, key)));
@@ -221,7 +223,7 @@ static struct status *addresses_of(struct session *s, const struct datum *keys, 
     TRY(arena_reserve(a, 4 * sizeof(struct datum) * (size_t)array_count(keys)));
     struct datum *v = array_elements(a, keys, &n);
     for (int i = 0; i < n; i++) {
-        TRY(address_of(s, ADDRESS_GIVE, &v[i], a, &v[i]));
+        TRY(address_of(s, ADDRESS_GIVE, false, &v[i], a, &v[i]));
         TRY(i % TURN_LOOK_EACH == TURN_LOOK_EACH - 1 ? turn_share_here() : NULL);
     }
     *out = array_build_shape(a, TYPE_TID, v, &shape);
@@ -319,6 +321,10 @@ static struct status *bound_at(struct session *s, const struct datum *args, stru
                              "Only a comparison of tids with = finds a row by an address that "
                              "another session has read.");
     }
+    if (args[3].i != 0 && look_up(s->addresses, number)->is_from_definition) {
+        return ctid_misleads("the ctid of a view or a function cannot be the bound of a range",
+                             "Select the ctid from the table, or use the primary key.");
+    }
     key.v[key.n - 1] = args[2];
     return composite_build(a, &key, out);
 }
@@ -330,7 +336,8 @@ struct status *address_call(struct session *s, enum address_function which,
 {
     switch (which) {
     case ADDRESS_FOUND:
-        TRY(!args[0].is_null && args[0].i != 0 ? address_of(s, which, &args[1], a, out) : NULL);
+        TRY(!args[0].is_null && args[0].i != 0 ? address_of(s, which, false, &args[1], a, out)
+                                               : NULL);
         *out = args[0];
         return NULL;
     case ADDRESS_SPLIT:
@@ -344,6 +351,6 @@ struct status *address_call(struct session *s, enum address_function which,
     default:
         return nargs > 1 && (args[1].is_null || args[1].i == 0)
                    ? refuse_hidden_version()
-                   : address_of(s, which, args, a, out);
+                   : address_of(s, which, nargs > 1, args, a, out);
     }
 }

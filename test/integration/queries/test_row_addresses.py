@@ -334,6 +334,7 @@ def partitions(c):
     for address, n in query(conn, "SELECT ctid, n FROM half UNION ALL SELECT ctid, n FROM rest"):
         same(query(conn, "DELETE FROM whole WHERE ctid = %s AND n > 0 RETURNING n", [address]), [(n,)])
     refused(conn, "SELECT ctid FROM keyless", "0A000")
+    refused(conn, "CREATE VIEW of_whole AS SELECT ctid FROM whole", "0A000")
 
 
 def found_by_the_index(c):
@@ -388,6 +389,7 @@ def definitions(c):
         (view, function), = query(conn, "SELECT pg_get_viewdef('firsts'), pg_get_functiondef('first_at'::regproc)")
         query(conn, f"CREATE OR REPLACE VIEW firsts AS {view} {function}")
     refused(conn, "SELECT FROM firsts WHERE ctid BETWEEN '(0,0)' AND '(1000,0)'", "0A000")
+    refused(conn, "SELECT FROM defined WHERE ctid > (SELECT max(ctid) FROM firsts)", "0A000")
 
 
 def postgres_fdw(c):

@@ -391,8 +391,17 @@ def jobs_of_copies(c):
             gives(copy, "SELECT database FROM cron.job ORDER BY jobid", (name,), ("other",), ("app",))
     gives(c.connect(database="app"), "SELECT count(*) FROM log", (0,))
     query(db, "ALTER SYSTEM RESET cron.database_name")
+    query(db, "CREATE ROLE developer; ALTER DATABASE app SET sherd.pause_jobs = on")
+    query(db, "CREATE DATABASE own TEMPLATE app OWNER developer")
+    query(db, "ALTER DATABASE own RESET sherd.pause_jobs")
     for name in "branch", "back", "app":
         query(db, f"DROP DATABASE {name} WITH (FORCE)")
+    query(db, "DROP EXTENSION pg_cron")
+    with contextlib.closing(c.connect(database="own")) as own:  # It is in force now, but nobody has chosen it.
+        expect(ran(own, schedule(own, "1 second", "SELECT"))[0] == "succeeded", "its own job")
+        gives(own, f"SELECT database FROM cron.job WHERE jobid = {job}", ("app",))
+    query(db, "DROP DATABASE own WITH (FORCE)")
+    query(db, "DROP ROLE developer; CREATE EXTENSION pg_cron")
 
 
 def once_in_the_cluster(c):
