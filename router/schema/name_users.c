@@ -193,12 +193,37 @@ static void check_user(void *ctx, const struct catalog_hit *hit)
     }
 }
 
+/* The keys of the transaction's own tables may reach a function that another one has created meanwhile. */
+static void check_own_tables(struct name_search *x)
+{
+    const struct schema_hooks *hooks = x->s->router->schema_hooks;
+    for (size_t i = 0; i < x->change->n_puts && x->found == NULL; i++) {
+        struct slice key = pb_slice(x->change->puts[i]->key);
+        const Sherd__V1__TableDesc *t =
+            key_info_of(key)->kind == KEY_KIND_TABLE
+                ? catalog_table_by_id(x->s->overlay, key_ids_of(key, slice_str("")).object)
+                : NULL;
+        if (t == NULL || t->index_code == NULL ||
+            hooks->index_code_is_current(catalog_after(x), t)) {
+            continue;
+        }
+        const Sherd__V1__TableDesc *was = catalog_table_by_id(x->now, t->id);
+        if (was == NULL || was->index_code == NULL || hooks->index_code_is_current(x->now, was)) {
+            x->found = t->name;
+        }
+    }
+}
+
 const char *name_users_missed(const struct catalog *now, const struct schema_txn *s,
                               const struct change *c)
 {
     SCOPED_ARENA(a);
     struct name_search x = {.now = now, .s = s, .change = &c->txn, .a = a};
     catalog_search_mentions(now, CATALOG_MENTIONS_BY_NAME, check_user, &x);
+    if (catalog_routines_stamp(now) !=
+        catalog_routines_stamp(catalog_reads_first_base(s->overlay))) {
+        check_own_tables(&x);
+    }
     catalog_unref(x.after);
     return x.found;
 }

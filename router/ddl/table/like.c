@@ -78,7 +78,7 @@ static Sherd__V1__ColumnDesc *copy_column(struct ddl *d, Sherd__V1__TableDesc *t
     c->generated_sql = (options & GENERATED) != 0 ? from->generated_sql : fresh.generated_sql;
     c->is_declared_virtual &= (options & GENERATED) != 0;
     c->unicode_text = true;
-    type_note_use(d, c->type);
+    type_note_use(d, c->domain != 0 ? c->domain : c->type);
     if (from->identity == 0 && from->has_default && (options & DEFAULTS) != 0) {
         uint64_t sequence = default_sequence(from); /* both draw from it */
         c->has_default = true;

@@ -367,13 +367,18 @@ def a_shared_word_is_no_conflict(p):
                          "CREATE TABLE more (s text); CREATE INDEX ON more (norm(s))", '"'),
                         ("ALTER FUNCTION b.due RENAME TO late",
                          "CREATE TABLE log (d date) WITH (ttl_expiration_expression = 'due(d)')", '"log"')])
+    p.admin.rows("""CREATE SCHEMA util; CREATE FUNCTION util.same(int) RETURNS int IMMUTABLE RETURN $1;
+        CREATE FUNCTION a.f(int) RETURNS int IMMUTABLE LANGUAGE sql AS 'SELECT util.same($1)' """)
+    expect_overlaps(p, [("CREATE TABLE parts (v int) PARTITION BY LIST (f(v))",
+                         "CREATE FUNCTION util.same(text) RETURNS int IMMUTABLE RETURN 5", '"parts"')])
 
 
 def temporary_objects_are_no_migration(p):
     p.admin.rows("""CREATE TYPE mood AS ENUM ('a'); CREATE DOMAIN amount AS int; CREATE TABLE u (id int PRIMARY KEY, m mood, v int);
         INSERT INTO u VALUES (1, 'a', 1); CREATE FUNCTION f() RETURNS int RETURN 1; CREATE TABLE ev (k int, m mood) PARTITION BY LIST (k);
         CREATE TABLE ev0 PARTITION OF ev FOR VALUES IN (0); CREATE TABLE ev1 (LIKE ev); CREATE TABLE ev2 (LIKE ev)""")
-    cases = []
+    p.admin.rows("CREATE DOMAIN plus AS int; CREATE TABLE model (x plus)")
+    cases = [("CREATE TEMP TABLE liked (LIKE model); INSERT INTO liked VALUES (-1)", "ALTER DOMAIN plus ADD CHECK (VALUE > 0)", '"plus"')]
     for i, end in enumerate(("ON COMMIT DROP", ""), 1):
         cases += [(f"CREATE TEMP TABLE a{i} (m mood) {end}; INSERT INTO a{i} VALUES ('a')",
                    f"ALTER DEFAULT PRIVILEGES GRANT {'SELECT' if end else 'INSERT'} ON TABLES TO PUBLIC", None),
