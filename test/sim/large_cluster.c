@@ -254,6 +254,8 @@ static void execute(struct scale_client *c, const char *text)
     scale_run(c->node, run_statement, &(struct statement){c, text});
 }
 
+#define STAGE_ROWS "BEGIN; CREATE TEMP TABLE b ON COMMIT DROP AS SELECT * FROM u; COMMIT"
+
 static void use_temporary_tables(struct fiber *f, void *arg)
 {
     for (int i = 0; i < TEMPORARY_TABLES; i++) {
@@ -264,7 +266,7 @@ static void use_temporary_tables(struct fiber *f, void *arg)
         must(f, arg, "ANALYZE a");
         must(f, arg, "TRUNCATE a");
         must(f, arg, "DROP TABLE a");
-        must(f, arg, "BEGIN; CREATE TEMP TABLE b ON COMMIT DROP AS SELECT * FROM u; COMMIT");
+        must(f, arg, STAGE_ROWS);
     }
 }
 
@@ -294,6 +296,7 @@ static void temporary_tables_cost_other_nodes_nothing(void)
     struct scale_client owner = {.node = &scale.nodes[1]}, other = {.node = &scale.nodes[2]};
     execute(&owner, "CREATE TEMP TABLE kept (v int)");
     execute(&other, "CREATE TEMP TABLE kept (v int)");
+    execute(&owner, STAGE_ROWS);      /* All nodes learn once that it reserves what it reads. */
     scale_advance(21 * SCALE_SECOND); /* What lives for long reaches all nodes by their polls. */
     listen_at(&at_bystander, bystander);
     listen_at(&at_other, other.node);
