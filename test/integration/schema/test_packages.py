@@ -219,7 +219,7 @@ def concurrent_changes(w):
 
 
 def owners_beside_role_changes(w):
-    """A new object conflicts with dropping its owner, whichever commits first. Only a membership conflicts with a rename."""
+    """A new object conflicts with dropping its owner, whichever commits first. Only an open membership conflicts with a rename."""
     add(w, {"o.control": "default_version = 1", "o--1.sql": ""})
     one, other = connect(w.ports[0]), connect(w.ports[0])
     objects = ["TABLE o ()", "EXTENSION o", "SCHEMA o", "SEQUENCE o", "TYPE o AS ENUM ()", "FUNCTION o() RETURNS int RETURN 1",
@@ -232,7 +232,12 @@ def owners_beside_role_changes(w):
         query(one, "CREATE ROLE maker SUPERUSER")
         query(one, f"BEGIN; {first}")
         query(other, second)
-        if ends[1] in (first, second) and "IN ROLE" not in first + second:
+        if first == ends[1] and "IN ROLE" in second:
+            query(one, "COMMIT")
+            expect(query(one, "SELECT pg_has_role('o', 'former', 'member')") == [(True,)], "the member has lost its group")
+            query(one, "DROP ROLE o, former")
+            continue
+        if ends[1] in (first, second) and "IN ROLE" not in first:
             query(one, "COMMIT")
             expect(outcome(one, "DROP ROLE former")[0] == "2BP01", f"the object has lost its owner: {first}; {second}")
             query(one, "DROP OWNED BY former; DROP ROLE former")
