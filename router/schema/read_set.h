@@ -16,7 +16,8 @@
  *  - those of privileges other than default ones, and of roles, databases, comments and extensions. See
  *    references.h, role_uses.h, logging.h and ddl/access/permit.h for them.
  *
- * COMMENT records nothing, since it needs only that its object still exists (references.h).
+ * COMMENT records nothing, since it needs only that its object still exists (references.h). Neither does
+ * TRUNCATE, whose locks cover all that it relies on.
  *
  * A transaction that changes only temporary objects is no migration. Its commit follows temporary_reads.h, and is not
  * checked at all if it gives them no user's type or function.

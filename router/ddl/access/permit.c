@@ -636,8 +636,8 @@ struct status *ddl_run_permitted(struct ddl *d, const PgQuery__Node *n)
                          .by = d->x->env.authority,
                          .handles = outer != NULL ? outer->handles : handles_create(d->a)};
     d->permit = &own;
-    struct read_scope reads =
-        n->node_case == N(COMMENT_STMT) ? (struct read_scope){} : begin_reads(d);
+    bool has_reads = n->node_case != N(COMMENT_STMT) && n->node_case != N(TRUNCATE_STMT);
+    struct read_scope reads = has_reads ? begin_reads(d) : (struct read_scope){};
     struct status *st = ddl_is_super(d) ? NULL : permit_statement(d, n);
     st = st != NULL ? st : run_confirmed(d, n);
     st = read_set_end(d->f, reads, st);

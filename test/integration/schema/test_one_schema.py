@@ -373,6 +373,15 @@ def a_shared_word_is_no_conflict(p):
                          "CREATE FUNCTION util.same(text) RETURNS int IMMUTABLE RETURN 5", '"parts"')])
 
 
+def a_partition_loads_beside_its_parents_keys(p):
+    """pg_restore --jobs does this."""
+    p.admin.rows("""CREATE TABLE sale (id int NOT NULL) PARTITION BY LIST (id); CREATE TABLE sale1 PARTITION OF sale FOR VALUES IN (1);
+        CREATE TABLE sale2 PARTITION OF sale DEFAULT""")
+    load = "TRUNCATE ONLY sale1; INSERT INTO sale1 VALUES (1)"
+    expect_overlaps(p, [(load, "CREATE INDEX ON ONLY sale (id)", None), (load, "ALTER TABLE ONLY sale ADD UNIQUE (id)", None),
+                        (load, "TRUNCATE ONLY sale2", None)])
+
+
 def temporary_objects_are_no_migration(p):
     p.admin.rows("""CREATE TYPE mood AS ENUM ('a'); CREATE DOMAIN amount AS int; CREATE TABLE u (id int PRIMARY KEY, m mood, v int);
         INSERT INTO u VALUES (1, 'a', 1); CREATE FUNCTION f() RETURNS int RETURN 1; CREATE TABLE ev (k int, m mood) PARTITION BY LIST (k);
@@ -673,7 +682,7 @@ def main():
              a_dump_refuses_a_restarted_sequence, only_lone_queries_pass_a_rewrite, a_schema_change_passes_its_own_parse,
              a_row_value_follows_its_type, a_prepared_row_does_not_shift, a_dropped_field_decides_nothing,
              overlapping_migrations_do_not_miss_each_other, a_shared_word_is_no_conflict, temporary_objects_are_no_migration,
-             roles_join_one_group_at_once]
+             a_partition_loads_beside_its_parents_keys, roles_join_one_group_at_once]
 
     def play(case, ports):
         with contextlib.closing(Wire(ports[0])) as w:
