@@ -39,9 +39,9 @@ struct catalog {
     struct deferred *deferred;  /* or NULL */
     uint64_t
         deferred_initials; /* a bit for the first byte of each of their names: see initial_bit() */
-    struct catalog *working; /* the present result of catalog_working_copy(), or NULL */
-    size_t working_keys;     /* its size at the previous call */
-    size_t working_step;     /* the most that it has grown between two calls */
+    struct catalog *working;     /* the present result of catalog_working_copy(), or NULL */
+    size_t working_keys;         /* its size at the previous call */
+    size_t working_step;         /* the most that it has grown between two calls */
     struct catalog_reads *reads; /* metadata/catalog_reads.h; or NULL */
     struct catalog *base;        /* with `reads`: the committed catalog under this overlay */
 };

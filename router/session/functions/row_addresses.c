@@ -275,8 +275,8 @@ static struct status *keys_at(struct session *s, const struct datum *args, int n
     *out = DATUM_NULL;
     for (int i = 0; i < count; i++) {
         uint64_t number = number_of(&v[i]);
-        if (number ==
-            NO_ADDRESS) { /* A NULL stays, so that the comparison is NULL and not false. */
+        if (number == NO_ADDRESS) {
+            /* A NULL stays, so that the comparison is NULL and not false. */
             bool is_null = v[i].is_null;
             TRY(is_null ? NULL : refuse_foreign(&v[i]));
             v[n] = DATUM_NULL;
@@ -285,7 +285,7 @@ static struct status *keys_at(struct session *s, const struct datum *args, int n
         }
         struct composite key;
         TRY(fields_at(s, number, a, &key));
-        bool fits = key.n == nfields; /* It may be the key of another table. */
+        bool fits = key.n > 0 && key.n == nfields; /* It may be the key of another table. */
         for (int k = 0; k < nfields && fits; k++) {
             fits = key.types[k] == (type_oid)types[k].i;
         }

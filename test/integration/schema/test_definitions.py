@@ -228,8 +228,9 @@ def check_new_keys(conn):
     query(conn, "CREATE TEMP TABLE seen (u users PRIMARY KEY); INSERT INTO seen VALUES ('(1)')")
     query(conn, """CREATE TABLE cust (name two, surname text); CREATE INDEX ON cust (lower(surname)) WHERE surname <> 'name';
         INSERT INTO cust VALUES ('(1)', 'a'); CREATE TABLE texts (v text UNIQUE, w text PRIMARY KEY)""")
-    for sql in ("CREATE TABLE k (v two UNIQUE)", "CREATE TABLE k (v two); CREATE INDEX ON k (v)", "CREATE TABLE k (LIKE indexed INCLUDING ALL)",
-                "CREATE TABLE k (v two) PARTITION BY LIST (v)", "CREATE TABLE k (v two REFERENCES parent)", "CREATE INDEX ON cust (((name).x))",
+    for sql in ("CREATE TABLE k (v two UNIQUE)", "CREATE TABLE k (v two); CREATE INDEX ON k (v)",
+                "CREATE TABLE k (LIKE indexed INCLUDING ALL)", "CREATE TABLE k (v two) PARTITION BY LIST (v)",
+                "CREATE TABLE k (v two REFERENCES parent)", "CREATE INDEX ON cust (((name).x))",
                 "CREATE INDEX ON cust (surname) WHERE name IS NULL",
                 "ALTER TABLE texts ADD t two UNIQUE", "ALTER TABLE texts ALTER v TYPE two USING v::two",
                 "ALTER TABLE texts ALTER w TYPE two USING w::two"):
