@@ -145,7 +145,10 @@ static bool see_texts(void *ctx, const Sherd__V1__TableDesc *t)
 static struct status *refuse_row_literal(void *ctx, const struct definition *def)
 {
     const struct search *s = ctx;
-    if (def->sources != NULL ||
+    /* It is either the whole default, or is cast to a user's type, which is stored by its id. */
+    bool may_have_type =
+        row_type_contains(s->d, def->type, s->type) || strstr(*def->sql, "\"#") != NULL;
+    if (def->sources != NULL || !may_have_type ||
         (strstr(*def->sql, "'(") == NULL && strstr(*def->sql, "'{") == NULL)) {
         return NULL;
     }

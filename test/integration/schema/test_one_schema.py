@@ -274,6 +274,8 @@ def a_dropped_field_decides_nothing(p):
     got = p.admin.ask("""CREATE TABLE s (x int, y int); CREATE FUNCTION g(a s DEFAULT '(1,2)') RETURNS s RETURN a;
         ALTER TABLE s DROP x, ADD z int""")
     expect(got == "2BP01", got)
+    p.admin.rows("""CREATE TABLE jobs (x int); CREATE FUNCTION add_job(payload json DEFAULT '{}') RETURNS jobs RETURN NULL::jobs;
+        ALTER TABLE jobs ADD z int""")
     got = p.admin.ask("""DO $$ DECLARE a duo[] = '{NULL,(1)}'; BEGIN ALTER TYPE duo ALTER ATTRIBUTE x TYPE text;
         CREATE TABLE k (v duo[]); INSERT INTO k VALUES (a); END $$""")
     expect(got == "42804", got)
