@@ -96,6 +96,7 @@
     X(last_sequence, RESTORED, CARRIED, ALONG, "restore.c") \
     X(sequence_runs, UNSEEN, OWN, ALONG, "values that it does not use only leave a gap") \
     X(random, RESTORED, CARRIED, ALONG, "restore.c") \
+    X(stamp_seed, RESTORED, OWN, ALONG, "restore.c") \
     X(addresses, DERIVED, HOME, ALONG, "from the keys of rows; what it lacks is found by a scan") \
     X(temp_schema, RESTORED, TIED(s->temp_schema != 0), TIED(s->temp_schema != 0), \
       "restore.c; a schema change ends replays") \
@@ -223,7 +224,7 @@
     OWN(seat) OWN(link) OWN(router) OWN(id) OWN(secret) OWN(user) OWN(database) OWN(database_id) \
     OWN(client) OWN(login_method) OWN(outside_user) OWN(tls) OWN(events) OWN(account) OWN(on_lost) \
     OWN(lost_ctx) OWN(identity.login) OWN(identity.left_out) \
-    OWN(inner.unnamed_cursors) \
+    OWN(inner.unnamed_cursors) OWN(stamp_seed) \
     OF_TXN(undo) OF_TXN(undo_count) OF_TXN(descriptors) OF_TXN(txn) OF_TXN(schema) OF_TXN(deferred) \
     OF_TXN(state) OF_TXN(modes) OF_TXN(has_modes) OF_TXN(block_has_query) OF_TXN(txn_now_us) \
     OF_TXN(xid) OF_TXN(has_txn_number) OF_TXN(imported_snapshot) \

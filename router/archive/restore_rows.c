@@ -26,7 +26,7 @@ struct filling {
     struct row_column *layout; /* the new one */
     bool is_recoded;           /* stored rows cannot stay as they are */
     struct buf *bytes;
-    uint64_t began_ns;
+    uint64_t stamp_seed, began_ns;
 };
 
 static struct status *recode(struct filling *w, struct slice *out)
@@ -35,6 +35,7 @@ static struct status *recode(struct filling *w, struct slice *out)
     TRY(derived_renumber(w->derived, e->a, e->layout, e->row));
     buf_clear(w->bytes);
     row_encode(w->bytes, w->layout, (int)e->t->n_columns, e->row);
+    row_put_stamp(w->bytes, w->stamp_seed);
     *out = buf_slice(w->bytes);
     return NULL;
 }
@@ -144,6 +145,7 @@ struct status *restore_rows(struct fiber *f, const struct restore *x,
     d.catalog = catalog_working_copy(x->d->catalog, decoded);
     struct row_source source = {d.router, x->plan->moment, x->place, s->spaces, s->n_spaces};
     struct filling w = {.x = x, .d = &d, .old = old, .omitted.a = own, .bytes = &bytes};
+    w.stamp_seed = loop_random(fiber_loop(f));
     struct merge *m;
     struct slice stop = {0};
     ASSERT(t->n_columns == old->n_columns);

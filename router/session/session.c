@@ -453,6 +453,12 @@ static int64_t hidden_key(struct session *s, int64_t drawn)
     return drawn;
 }
 
+/* The time keeps a transaction from repeating the seeds of one whose second run has failed. */
+static uint64_t stamp_seed(struct session *s)
+{
+    return ++s->stamp_seed + ((uint64_t)s->txn_now_us << 24U);
+}
+
 static const struct env_hooks env_hooks = {.function = session_function_as_user,
                                            .notice = session_notice,
                                            .setting = session_setting,
@@ -460,6 +466,7 @@ static const struct env_hooks env_hooks = {.function = session_function_as_user,
                                            .unrepeatable = replay_doubt,
                                            .calls = count_calls,
                                            .hidden_key = hidden_key,
+                                           .stamp_seed = stamp_seed,
                                            .run_routine = routine_run_permitted,
                                            .inline_routine = routine_inline,
                                            .changed_catalog = session_changed_catalog,

@@ -474,6 +474,7 @@ struct session {
     struct type_io io;         /* time zone and formats, and the time of 'now' */
     struct zone zone;          /* that io points at */
     struct sql_random random;  /* of random(); a rollback does not restore it */
+    uint64_t stamp_seed;       /* of the last write; it counts up from a random number */
     struct address_book *addresses; /* functions/row_addresses.c; NULL until it is needed */
     struct reference_rows *reference_rows; /* of spatial_ref_sys; likewise */
     struct encoding *encoding; /* of its client; NULL: UTF-8 */

@@ -745,7 +745,7 @@ void row_encode(struct buf *out, const struct row_column *cols, int ncols,
 
 void row_put_stamp(struct buf *out, uint64_t seed)
 {
-    buf_put_u32(out, (uint32_t)(seed ^ seed >> 32));
+    buf_put_u32(out, (uint32_t)XXH64(&seed, sizeof(seed), 0));
 }
 
 uint32_t row_version(struct slice bytes)

@@ -42,6 +42,7 @@ struct filling {
     struct tree_reader trees;
     struct index_rows *keys;
     struct row_column *layout;
+    uint64_t stamp_seed;
     size_t row_head;   /* bytes of a row's key before its columns */
     struct load *load; /* NULL: entries are only counted */
     int64_t missing;   /* that count, less the entries that were found */
@@ -238,6 +239,7 @@ static struct status *add_row(struct fiber *f, struct filling *x, struct arena *
         buf_clear(&x->row);
         buf_clear(&x->row_key);
         row_encode(&x->row, x->layout, (int)t->n_columns, row.values);
+        row_put_stamp(&x->row, x->stamp_seed);
         TRY(table_index_key(t, t->indexes[0], row.values, &x->row_key));
         row.key = buf_slice(&x->row_key);
         TRY(add_key(f, x, &x->lanes[0], row.key, buf_slice(&x->row), none));
@@ -461,6 +463,7 @@ struct status *fill_indexes(struct ddl *d, const struct fill *fill)
 {
     struct filling x = {
         .fill = fill, .trees = {d->f, d->router, fill->own}, .layout = row_layout(d->a, fill->to)};
+    x.stamp_seed = loop_random(fiber_loop(d->f));
     TRY(d->x != NULL ? txn_may_grow(d->f, d->x->txn, fill->to->id, 0, 0) : NULL);
     TRY(index_rows_make(d, d->a, without_others(d->a, fill), &x.keys));
     index_head(fill->to, fill->to->indexes[0], slice_make(NULL, 0), &x.row_key);

@@ -46,17 +46,3 @@ struct status *stored_version(struct run *r, const Sherd__V1__TableDesc *t, cons
     *out = (uint32_t)rows.b[0]->cols[0][0].i;
     return NULL;
 }
-
-uint32_t written_version(const struct run *r, const Sherd__V1__TableDesc *t,
-                         const struct datum *row, bool is_update)
-{
-    SCOPED_ARENA(a);
-    SCOPED_BUF(bytes);
-    int n = 0;
-    const struct row_column *columns = table_row_columns(a, t, &n);
-    row_encode(&bytes, columns, n, row);
-    if (is_update) {
-        row_put_stamp(&bytes, (uint64_t)r->x->txn_now_us);
-    }
-    return row_version(buf_slice(&bytes));
-}

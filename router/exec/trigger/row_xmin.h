@@ -17,11 +17,8 @@ struct status *own_xmin(struct run *r, uint32_t *out) STATUS_MUST_CHECK;
 struct status *stored_xmin(struct run *r, const Sherd__V1__TableDesc *t, const struct datum *row,
                            uint32_t *out) STATUS_MUST_CHECK;
 
-/* For ctid, which has the version in every case: that of such a row, and that of one which the
- * transaction has written with these values. */
+/* The version of such a row, which ctid has in every case. */
 struct status *stored_version(struct run *r, const Sherd__V1__TableDesc *t, const struct datum *row,
                               uint32_t *out) STATUS_MUST_CHECK;
-uint32_t written_version(const struct run *r, const Sherd__V1__TableDesc *t,
-                         const struct datum *row, bool is_update);
 
 #endif

@@ -42,7 +42,6 @@ struct trigger_event {
     uint32_t role; /* that the function runs as; 0: the current one */
     struct row_ids old_ids;
     uint32_t new_version; /* of an AFTER trigger that reads ctid */
-    bool is_moved;        /* An UPDATE has moved the new row here from another partition. */
     const struct row_origin *origin; /* of a deferred event's rows; else NULL */
 };
 

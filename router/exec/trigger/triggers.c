@@ -121,10 +121,7 @@ static struct status *queue_event(struct pipeline *p, const struct table_trigger
     TRY(firing_old_ids(r, firing, e->old_row, &old_ids));
     buf_put_u32(state->event, old_ids.xmin);
     buf_put_u32(state->event, old_ids.version);
-    bool is_update = e->old_row != NULL || e->is_moved;
-    buf_put_u32(state->event, firing->reads_ctid && e->new_row != NULL
-                                  ? written_version(r, all->table, e->new_row, is_update)
-                                  : 0);
+    buf_put_u32(state->event, e->new_row != NULL ? p->w.version : 0);
     struct slice old_row = {0};
     if (e->old_row != NULL) {
         old_row = key_form_pack(firing->form, e->old_row, state->row);
@@ -306,8 +303,7 @@ static struct status *queue_rows(struct pipeline *p, struct stored_row from, str
         return queue_row(p, to.t->triggers, &update, are_first);
     }
     const struct trigger_event delete = {.event = TRIGGER_DELETE, .old_row = from.values};
-    const struct trigger_event insert = {
-        .event = TRIGGER_INSERT, .new_row = to.values, .is_moved = from.t != NULL};
+    const struct trigger_event insert = {.event = TRIGGER_INSERT, .new_row = to.values};
     if (from.t != NULL) {
         TRY(queue_row(p, from.t->triggers, &delete, are_first));
     }

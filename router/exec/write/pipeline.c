@@ -30,6 +30,11 @@ void pipeline_init(struct pipeline *p, struct run *r, const struct plan_write *p
     *p = (struct pipeline){.pw = pw, .batch = *r};
     p->is_by_row = r->x->env.avoids_batches || pipeline_keeps_order(r, pw);
     writer_init(&p->w, r, &pw->t, r->arena);
+    const struct plan_env *env = &r->x->env;
+    bool has_session = env->hooks != NULL && env->hooks->stamp_seed != NULL;
+    p->w.stamp_seed =
+        has_session ? env->hooks->stamp_seed(env->session) : loop_random(fiber_loop(r->f));
+    p->w.notes_version = pw->returns_version || pw->triggers != NULL;
 }
 
 bool pipeline_keeps_order(const struct run *r, const struct plan_write *pw)
@@ -636,7 +641,6 @@ struct status *pipeline_apply(struct pipeline *p, const struct row_change *c, in
     }
     int nstored = table_has_view(pw->t.table) ? 0 : n; /* INSTEAD OF triggers have done the work */
     struct datum *versions = pw->returns_version ? ARENA_ARRAY(r->arena, struct datum, n) : NULL;
-    p->w.notes_version = pw->returns_version;
     for (int i = 0; i < nstored; i++) {
         TRY(run_turn(r, i));
         TRY(apply_row(p, c, first + i));

@@ -256,9 +256,7 @@ static struct status *row_value(struct writer *w, const struct datum *row, struc
         TRY(long_reserve(w->r->f, b, size));
     }
     row_encode(b, t->row_columns, t->ncolumns, row);
-    if (w->in_update) { /* A transaction that is run again keeps its time, and so its versions. */
-        row_put_stamp(b, (uint64_t)w->r->x->txn_now_us);
-    }
+    row_put_stamp(b, w->stamp_seed);
     if (w->notes_version) {
         w->version = row_version(buf_slice(b));
     }

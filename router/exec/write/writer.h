@@ -82,7 +82,8 @@ struct writer {
     const struct plan_write *pw; /* if not NULL, `early` holds unless this reads its own table */
     const struct dml *upsert;    /* the statement, if it has ON CONFLICT */
     struct pending *pending;     /* if not NULL, it is told of each delete and put */
-    bool notes_version;          /* RETURNING has xmin */
+    uint64_t stamp_seed;         /* of the rows that it writes (sql/codec.h) */
+    bool notes_version;          /* RETURNING or a trigger may read xmin or ctid */
     uint32_t version;            /* then that of the row which was written last */
     bool in_update;
     int64_t entry_growth;  /* by the row that is being written: of its key and its index entries */

@@ -69,6 +69,8 @@ struct env_hooks {
     uint64_t (*calls)(const struct session *s);
     /* A new hidden key: `drawn`, or the one that an earlier run got. It may be NULL. */
     int64_t (*hidden_key)(struct session *s, int64_t drawn);
+    /* A new seed for row_put_stamp(). A second run of the work gets the same ones. It may be NULL. */
+    uint64_t (*stamp_seed)(struct session *s);
     /* Runs the function of a trigger or an event trigger, as `role` unless that is 0. */
     struct status *(*run_trigger)(struct fiber *f, struct session *s, struct routine_call *call,
                                   uint32_t role);

@@ -45,6 +45,7 @@ void restore_point_set(struct session *s, struct restore_point *point)
     point->changes.len = 0;
     point->random = s->random;
     point->last_sequence = s->last_sequence;
+    point->stamp_seed = s->stamp_seed;
     point->unnamed_cursors = s->inner.unnamed_cursors;
     point->temp_schema = s->temp_schema;
     point->advisory = s->advisory.undo_count;
@@ -64,6 +65,7 @@ void restore_point_return(struct session *s, const struct restore_point *point)
     }
     s->random = point->random;
     s->last_sequence = point->last_sequence;
+    s->stamp_seed = point->stamp_seed;
     s->inner.unnamed_cursors = point->unnamed_cursors;
     s->has_txn_number = point->has_txn_number;
     if (s->temp_schema != point->temp_schema) { /* The new schema ends with the transaction. */

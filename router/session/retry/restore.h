@@ -20,7 +20,7 @@ struct restore_point {
     uint64_t serial;    /* Points are numbered in the order in which they are set. */
     struct buf changes; /* what sequences and settings were before their first change */
     struct sql_random random;
-    uint64_t last_sequence;
+    uint64_t last_sequence, stamp_seed;
     uint32_t unnamed_cursors, temp_schema;
     int advisory; /* the number of advisory locks of the transaction */
     bool has_txn_number;

@@ -126,6 +126,7 @@ void settings_init(struct session *s)
     s->io = (struct type_io){
         .names = &session_names, .names_ctx = s, .random = &s->random, .notice = tell};
     sql_random_init(&s->random, loop_random(s->router->loop));
+    s->stamp_seed = loop_random(s->router->loop);
 }
 
 void settings_deinit(struct session *s)

@@ -23,8 +23,9 @@
  * column order (ordinal 0..n-1); bool/char 1 byte, int2 2, int4/date/float4/oid 4, int8/time/
  * timestamp/float8 8 big-endian, interval and uuid 16, others varint length + bytes. A row with
  * fewer columns than the table was written before they were added: they take the descriptor's
- * missing value. A row that an update has written ends with a stamp of 4 bytes, which no decoder
- * looks at. It makes the bytes, and so row_version(), differ from those of earlier versions.
+ * missing value. A user's row ends with a stamp of 4 bytes, which no decoder looks at. It makes
+ * row_version() differ from that of earlier versions, and tell nothing about the values. Releases up
+ * to 1.0.0-rc.1 stamped only the rows of updates.
  */
 #ifndef SQL_CODEC_H
 #define SQL_CODEC_H
@@ -72,7 +73,7 @@ struct row_column {
 
 void row_encode(struct buf *out, const struct row_column *cols, int ncols,
                 const struct datum *values);
-/* Appends the stamp to an encoded row. `seed` is a number that differs from one update to the next. */
+/* Appends the stamp to an encoded row. `seed` is a number that differs from one write to the next. */
 void row_put_stamp(struct buf *out, uint64_t seed);
 /* The column xmin: a hash of the stored bytes, which is never one of PostgreSQL's special ids. */
 uint32_t row_version(struct slice bytes);
