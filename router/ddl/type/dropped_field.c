@@ -242,24 +242,46 @@ struct status *dropped_fields_clear_in_table(struct ddl *d, uint32_t table_id)
     }
 }
 
+static bool is_uncleared_key(const struct status *st)
+{
+    return st != nullptr && strcmp(st->sqlstate, "55000") == 0;
+}
+
+static struct status *has_uncleared_key(const struct ddl *d, const Sherd__V1__TableDesc *t,
+                                        bool *out)
+{
+    struct status *st = table_check_cleared_keys(&d->x->env, t);
+    *out = is_uncleared_key(st);
+    if (!*out) {
+        return st;
+    }
+    status_free(st);
+    return nullptr;
+}
+
 /* A table's row type is marked only for a key, and only by its owner, because that locks the table. */
-static bool may_mark_for(struct ddl *d, const Sherd__V1__TableDesc *t,
-                         const Sherd__V1__TypeDesc *type)
+static struct status *may_mark_for(struct ddl *d, const Sherd__V1__TableDesc *t,
+                                   const Sherd__V1__TypeDesc *type, bool *out)
 {
     struct storing_tables s = {.d = d, .type = type};
     each_table_mentioning(d->catalog, type->id, true, see_table, &s);
-    if (s.tables.count > 1 || !may_mark(d)) {
-        return false;
+    *out = s.tables.count <= 1 && may_mark(d);
+    if (*out && catalog_table_by_id(d->catalog, type->id) != nullptr) {
+        TRY(has_uncleared_key(d, t, out));
+        *out = *out && !status_consume(open_object(d, ACL_TYPE, type->id, NEED_OWNER));
     }
-    return catalog_table_by_id(d->catalog, type->id) == nullptr ||
-           (status_consume(table_check_cleared_keys(&d->x->env, t)) &&
-            !status_consume(open_object(d, ACL_TYPE, type->id, NEED_OWNER)));
+    return nullptr;
 }
 
 struct status *dropped_fields_admit_table(struct ddl *d, uint32_t table_id)
 {
     const Sherd__V1__TypeDesc *type = table_find_uncleared(d->catalog, table_now(d, table_id));
-    while (type != nullptr && may_mark_for(d, table_now(d, table_id), type)) {
+    while (type != nullptr) {
+        bool may = false;
+        TRY(may_mark_for(d, table_now(d, table_id), type, &may));
+        if (!may) {
+            break;
+        }
         open_dependent(d, type->id);
         TRY(mark_cleared(d, type->id));
         type = table_find_uncleared(d->catalog, table_now(d, table_id));
@@ -268,7 +290,7 @@ struct status *dropped_fields_admit_table(struct ddl *d, uint32_t table_id)
         return nullptr;
     }
     struct status *st = table_check_cleared_keys(&d->x->env, table_now(d, table_id));
-    return st == nullptr || strcmp(st->sqlstate, "55000") != 0
+    return !is_uncleared_key(st)
                ? st
                : status_hint(st,
                              "Once the upgrade is finished, the owner of type \"%s\" must run "
@@ -279,7 +301,10 @@ struct status *dropped_fields_admit_table(struct ddl *d, uint32_t table_id)
 struct status *dropped_fields_refuse_keys(const struct ddl *d, const Sherd__V1__TableDesc *t)
 {
     const Sherd__V1__TableDesc *old = catalog_table_by_id(d->catalog, t->id);
-    bool is_writable = old != nullptr && d->x != nullptr &&
-                       !status_consume(table_check_cleared_keys(&d->x->env, old));
-    return is_writable ? table_check_cleared_keys(&d->x->env, t) : nullptr;
+    if (old == nullptr || d->x == nullptr) {
+        return nullptr;
+    }
+    bool had_one = false;
+    TRY(has_uncleared_key(d, old, &had_one));
+    return had_one ? nullptr : table_check_cleared_keys(&d->x->env, t);
 }

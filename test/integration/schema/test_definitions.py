@@ -243,6 +243,7 @@ def check_new_keys(conn):
 
 
 def mend_dropped_fields(conn):
+    query(conn, "REINDEX SCHEMA public")  # It clears nothing.
     check_dropped_fields(conn)
     listed = query(conn, "SELECT * FROM sherd_refused_definitions()")
     expect(len(listed) == 9 and "REINDEX TABLE public.parent;" in [row[2] for row in listed], listed)
