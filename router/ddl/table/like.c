@@ -31,11 +31,43 @@ enum { /* of the grammar's options */
        STORAGE = 1 << 8
 };
 
+/* A table with the fields of a composite type, and with its id for the sake of their comments. */
+static struct status *table_of_fields(struct ddl *d, const Sherd__V1__TypeDesc *type,
+                                      const Sherd__V1__TableDesc **out)
+{
+    Sherd__V1__TableDesc *t = ARENA_NEW(d->a, Sherd__V1__TableDesc);
+    sherd__v1__table_desc__init(t);
+    t->id = type->id;
+    t->name = type->name;
+    for (size_t i = 0; i < type->n_fields; i++) {
+        const Sherd__V1__TypeField *f = type->fields[i];
+        Sherd__V1__ColumnDesc *c = add_column(d, t);
+        c->name = f->name;
+        c->type = f->type;
+        c->typmod = f->typmod;
+        c->domain = f->domain;
+        c->dropped = f->dropped;
+        if (!f->dropped) {
+            TRY(check_column_name(f->name));
+        }
+    }
+    *out = t;
+    return NULL;
+}
+
 static struct status *find_source(struct ddl *d, const PgQuery__TableLikeClause *l,
                                   const Sherd__V1__TableDesc **out)
 {
-    return find_table_or_view(d, l->relation->schemaname, l->relation->relname, RIGHT_SELECT, false,
-                              out);
+    const PgQuery__RangeVar *rv = l->relation;
+    struct type_ref r = {rv->schemaname[0] != '\0' ? rv->schemaname : NULL, rv->relname};
+    bool is_array = false;
+    const Sherd__V1__TypeDesc *type = type_desc_named(&d->x->env, r.schema, r.name, &is_array);
+    if (type == NULL || is_array || type->kind != SHERD__V1__TYPE_KIND__TYPE_KIND_COMPOSITE ||
+        type->id < CATALOG_FIRST_ID || catalog_table_by_id(d->catalog, type->id) != NULL) {
+        return find_table_or_view(d, rv->schemaname, rv->relname, RIGHT_SELECT, false, out);
+    }
+    TRY(type_ref_find(d, r, RIGHT_USAGE, &type));
+    return table_of_fields(d, type, out);
 }
 
 /* A sequence that counts as the other one does. */
