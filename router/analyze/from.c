@@ -10,6 +10,7 @@
 #include "analyze_limits.h"
 #include "analyze/parse/new_words.h"
 #include "analyze/expr/record.h"
+#include "analyze/expr/row_layouts.h"
 #include "rel_facts.h"
 #include "rights.h"
 #include "analyze/expr/late_call.h"
@@ -93,6 +94,7 @@ struct status *item_alias(struct analyzer *z, struct nsitem *it, const PgQuery__
     }
     for (size_t i = 0; i < alias->n_colnames; i++) {
         it->cols[i] = arena_strdup(z->a, node_string(alias->colnames[i]));
+        row_layouts_note_column(z, it->vars[i]);
     }
     return NULL;
 }
@@ -293,7 +295,11 @@ static struct status *using_names(struct analyzer *z, struct scope *sc, const Pg
             for (int k = rfirst; k < sc->nitems; k++) {
                 struct nsitem *ri = sc->items[k];
                 for (int d = 0; !ri->hides_columns && d < ri->ncols - ri->nhidden; d++) {
-                    common |= strcmp(li->cols[c], ri->cols[d]) == 0;
+                    if (strcmp(li->cols[c], ri->cols[d]) == 0) {
+                        common = true;
+                        row_layouts_note_column(z, li->vars[c]);
+                        row_layouts_note_column(z, ri->vars[d]);
+                    }
                 }
             }
             if (common) {

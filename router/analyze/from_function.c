@@ -8,6 +8,7 @@
 
 #include "catalog/system.h"
 #include "analyze/expr/record.h"
+#include "analyze/expr/row_layouts.h"
 #include "analyze/routine/routines.h"
 #include "sql/calls.h"
 #include "sql/func_query.h"
@@ -51,6 +52,9 @@ static struct status *add_row(struct functions *fs, struct expr *call, const cha
     struct target_list fields = {0};
     TRY(compute(fs->z, call, name, &fs->calls, &fs->results, &row));
     (void)record_fields(fs->z, row, &fields);
+    if (!fs->is_alone) { /* The columns of other calls and the ordinality follow. */
+        fields.n = row_layouts_note(fs->z, row->type, FIELDS_BY_POSITION, fields.n);
+    }
     for (int i = 0; i < fields.n; i++) {
         TRY(target_add(fs->z, &fs->columns, fields.exprs[i], fields.names[i]));
         if (!fs->is_alone) { /* otherwise the trace sees which of them are used */
@@ -257,6 +261,7 @@ static bool is_unnest_of_several(const PgQuery__Node *n)
 static struct status *add_unnests(struct functions *fs, const PgQuery__Node *n)
 {
     fs->alias = NULL;
+    fs->is_alone = false;
     for (size_t i = 0; i < n->func_call->n_args; i++) {
         PgQuery__Node *one = ARENA_NEW(fs->z->a, PgQuery__Node);
         *one = *n;
@@ -472,6 +477,9 @@ struct status *from_function(struct analyzer *z, struct scope *sc, const PgQuery
     it->is_value = is_one && !type_is_record(fs.type);
     it->row_type = is_one && type_is_row(fs.type) ? fs.type : 0;
     *out = rel_of_columns(&fs, fs.inlined != NULL ? fs.inlined : rel_of_calls(&fs, rf->ordinality), it);
+    if (fs.is_alone) {
+        row_layouts_note_item(z, it);
+    }
     TRY(item_alias(z, it, rf->alias, -1));
     return scope_add(z, sc, it, -1);
 }

@@ -2,6 +2,7 @@
 #include "analyze.h"
 #include "analyze_limits.h"
 #include "select.h"
+#include "analyze/expr/row_layouts.h"
 #include "analyze/parse/trace.h"
 #include "analyze/routine/variable.h"
 
@@ -35,6 +36,7 @@ static struct status *star_item(struct analyzer *z, struct scope *sc, struct sco
         if (owner != sc) {
             scope_outer(z, sc, owner, it->vars[c]);
         }
+        row_layouts_note_column(z, it->vars[c]);
         TRY(target_add(z, t, query_column(z->q, it->vars[c]), arena_strdup(z->a, it->cols[c])));
     }
     return NULL;
@@ -96,6 +98,7 @@ static struct status *all_fields(struct analyzer *z, struct scope *sc,
                    : status_sql(INVALID, "42809", "type %s is not composite",
                                 type_text(z, e->type, -1));
     }
+    fields.n = row_layouts_note(z, e->type, FIELDS_BY_POSITION, fields.n);
     for (int i = 0; i < fields.n; i++) {
         trace_field(z, e->type, fields.names[i]);
         TRY(target_add(z, t, fields.exprs[i], fields.names[i]));

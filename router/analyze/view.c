@@ -4,6 +4,7 @@
 #include "analyze/execute_right.h"
 #include "analyze/expr/domain.h"
 #include "analyze/expr/record.h"
+#include "analyze/expr/row_layouts.h"
 #include "rights.h"
 #include "unread_columns.h"
 #include "analyze/parse/trace.h"
@@ -196,9 +197,12 @@ struct status *source_find(struct analyzer *z, const PgQuery__RangeVar *rv,
 {
     const Sherd__V1__ViewSource *s = source_named(z->env, rv);
     if (s == NULL || z->env->is_sealed) {
-        return relation_find(z, rv, out, out_system);
+        TRY(relation_find(z, rv, out, out_system));
+        row_layouts_note_table(z, *out);
+        return NULL;
     }
     *out = catalog_table_by_id(z->env->catalog, s->id);
+    row_layouts_note_table(z, *out);
     *out_system = *out == NULL ? sequence_as_it_was(z, s) : NULL;
     return *out != NULL || *out_system != NULL
                ? NULL

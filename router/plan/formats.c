@@ -5,6 +5,7 @@
 #include "base/scoped.h"
 #include "base/zone.h"
 #include "catalog/definition.h"
+#include "catalog/derived/row_values.h"
 #include "catalog/routine_uses.h"
 #include "catalog/row_ttl.h"
 #include "pnode.h"
@@ -36,7 +37,8 @@ void formats_begin(struct plan *p, struct kept_formats kept, struct type_io *io)
 
 struct status *formats_check_rows(const struct plan_env *env)
 {
-    const Sherd__V1__TypeDesc *type = literal_values_find_shifted(env->kept.literals, env->catalog);
+    const Sherd__V1__TypeDesc *type =
+        row_layouts_find_shifted(literal_values_rows(env->kept.literals), env->catalog);
     if (type == nullptr) {
         return nullptr;
     }
@@ -119,7 +121,7 @@ static struct status *blank_literals(void *ctx, const struct definition *def)
 
 /* A table also gets a new version when only a type of its columns changes. RENAME VALUE then rewrites the
  * literals in its definitions. PostgreSQL counts neither as a change of the table. */
-static uint64_t hash_definition(const Sherd__V1__TableDesc *table, uint64_t seed)
+static uint64_t hash_definition(const Sherd__V1__TableDesc *table)
 {
     SCOPED_ARENA(a);
     Sherd__V1__TableDesc *t = nullptr;
@@ -127,7 +129,7 @@ static uint64_t hash_definition(const Sherd__V1__TableDesc *table, uint64_t seed
     if (table == nullptr || status_consume(pb_copy(table, a, (void **)&t)) ||
         status_consume(definitions_each(&t->base, blank_literals, nullptr)) ||
         status_consume(row_ttl_visit(&t->base, a, blank_literals, nullptr))) {
-        return seed + 1;
+        return 0;
     }
     t->version = t->changed_at = t->readable_since = t->form_stamp = 0;
     t->changing_job = t->readable_job = 0;
@@ -136,33 +138,53 @@ static uint64_t hash_definition(const Sherd__V1__TableDesc *table, uint64_t seed
         t->indexes[i]->usable_from = 0;
     }
     struct slice bytes = pb_pack_in(t, a);
-    return XXH3_64bits_withSeed(bytes.data, bytes.len, seed);
+    return XXH3_64bits(bytes.data, bytes.len);
 }
 
-/* It leaves out the tables that only foreign keys reach, and the partitions of a named table. */
-static uint64_t hash_named_tables(const struct plan *p, const struct catalog *c, uint64_t hash)
+static bool stores_rows(const struct catalog *c, const Sherd__V1__TableDesc *t)
 {
-    bool has_parent = false;
-    for (int i = 0; i < p->q->ndeps - p->nkey_deps; i++) {
-        const Sherd__V1__TableDesc *t = p->q->deps[i];
-        if (t->parent_id == 0 || !has_parent) {
-            hash = hash_definition(catalog_table_by_id(c, t->id), hash);
-        }
-        has_parent |= t->partition_key != nullptr;
+    bool stores = false;
+    for (size_t i = 0; i < t->n_columns; i++) {
+        stores |= row_type_in(c, t->columns[i]->type) != nullptr;
     }
-    return hash;
+    return stores;
+}
+
+static bool has_same_columns(const Sherd__V1__TableDesc *then, const Sherd__V1__TableDesc *now)
+{
+    bool is_same = now != nullptr && now->n_columns == then->n_columns;
+    for (size_t i = 0; is_same && i < then->n_columns; i++) {
+        const Sherd__V1__ColumnDesc *was = then->columns[i];
+        const Sherd__V1__ColumnDesc *is = now->columns[i];
+        is_same = was->dropped == is->dropped && was->type == is->type &&
+                  strcmp(was->name, is->name) == 0;
+    }
+    return is_same;
+}
+
+/* The drop of a field rewrites the tables that store it, which is no change in PostgreSQL. So once a type
+ * has shifted, only their columns count. */
+static bool has_changed_table(const struct plan *p, const struct catalog *c)
+{
+    const struct row_layouts *rows = literal_values_rows(p->q->literal_values);
+    bool has_shifted = row_layouts_find_shifted(rows, c) != nullptr;
+    bool has = false;
+    for (const struct named_table *x = rows->tables; x != nullptr && !has; x = x->next) {
+        const Sherd__V1__TableDesc *now = catalog_table_by_id(c, x->table->id);
+        has = has_shifted && stores_rows(p->catalog, x->table)
+                  ? !has_same_columns(x->table, now)
+                  : hash_definition(catalog_table_by_id(p->catalog, x->table->id)) !=
+                        hash_definition(now);
+    }
+    return has;
 }
 
 bool formats_have_expired(const struct plan *p, const struct plan_env *env)
 {
     p = with_constants(p);
-    if (literal_values_find_shifted(p->q->literal_values, env->catalog) != nullptr) {
-        return false; /* formats_check_rows() needs them. */
-    }
     bool is_same_role = authority_key(p->q->by) == authority_key(env->authority) &&
                         p->q->refuses_policies == env->refuses_policies;
     return !plan_has_path(p, env->search_path, env->search_path_count) ||
            (!is_same_role && has_row_security(p)) ||
-           (!plan_is_same(p, env->catalog) &&
-            hash_named_tables(p, p->catalog, 0) != hash_named_tables(p, env->catalog, 0));
+           (!plan_is_same(p, env->catalog) && has_changed_table(p, env->catalog));
 }

@@ -30,8 +30,8 @@ struct kept_formats formats_to_keep(const struct plan *p, const struct type_io *
  * that it names has changed, or the search path, or the role that its row security depends on. */
 bool formats_have_expired(const struct plan *p, const struct plan_env *env);
 
-/* 0A000 if the earlier plan has filled a row by position, and its type has lost a field since. Another
- * analysis would put the values into other fields. */
+/* 0A000 if a row type of the earlier plan has shifted (analyze/expr/row_layouts.h). Another analysis would
+ * put its values into other fields or columns. */
 struct status *formats_check_rows(const struct plan_env *env) STATUS_MUST_CHECK;
 
 /* Notes the settings in a plan that is about to be made. `io` is the analysis's own copy of the session's

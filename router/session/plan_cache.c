@@ -161,7 +161,7 @@ static bool is_cacheable(const struct plan_env *env, struct slice sql)
 {
     return sql.len > 0 && sql.len <= TEXT_MAX && !env->avoids_plan_cache &&
            env->kept.folds == NULL && !catalog_is_overlay(catalog_revision(env->catalog)) &&
-           literal_values_find_shifted(env->kept.literals, env->catalog) == NULL &&
+           row_layouts_hold(literal_values_rows(env->kept.literals), env->catalog) &&
            literal_values_hold(env->kept.literals, env->io);
 }
 

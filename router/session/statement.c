@@ -92,7 +92,7 @@ bool prepared_means_the_same(const struct session *s, const struct prepared *p)
     return p->fetched == NULL && p->query == NULL && p->stub == NULL &&
            (p->plan == NULL ||
             (!plan_reads_clock(p->plan) && literal_values_hold(formats_literals(p->plan), &s->io) &&
-             !literal_values_have_rows(formats_literals(p->plan)) &&
+             !row_layouts_matter(literal_values_rows(formats_literals(p->plan))) &&
              formats_fold_alike(p->plan, &s->io)));
 }
 

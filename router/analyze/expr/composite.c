@@ -5,9 +5,9 @@
 #include "catalog/derived/system_row_types.h"
 #include "catalog/inherit.h"
 #include "collate.h"
-#include "literal_values.h"
 #include "record.h"
 #include "row_address.h"
+#include "row_layouts.h"
 
 static const Sherd__V1__TypeDesc *desc_of(struct analyzer *z, type_oid type)
 {
@@ -83,7 +83,8 @@ struct status *composite_coerce(struct analyzer *z, struct expr *e, type_oid to,
     }
     struct expr **args = ARENA_ARRAY(z->a, struct expr *, t->n_fields + 1);
     int used = 0;
-    literal_values_note_row(z, to);
+    row_layouts_note_filled(z, to);
+    trace_filled(z, to);
     for (size_t i = 0; i < t->n_fields; i++) {
         const Sherd__V1__TypeField *f = t->fields[i];
         bool is_known = view_field(z->env->view, t, i) != NULL;
@@ -233,6 +234,7 @@ struct status *composite_assign(struct analyzer *z, struct scope *sc, const PgQu
                              name, rt->name, type_text(z, row->type, -1)),
                   rt->location);
     }
+    row_layouts_note(z, row->type, FIELDS_BY_NAME, 0);
     const Sherd__V1__TypeField *f = t->fields[i];
     struct expr **args = ARENA_ARRAY(z->a, struct expr *, 3);
     args[0] = row;

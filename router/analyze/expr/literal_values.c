@@ -19,13 +19,8 @@ struct literal_value {
     struct datum value;
 };
 
-struct filled_row {
-    struct filled_row *next;
-    const Sherd__V1__TypeDesc *type; /* of the plan's catalog */
-};
-
 struct literal_values {
-    struct filled_row *rows;
+    struct row_layouts rows;
     struct literal_value *first, *last; /* in the order of the analysis */
     bool has_late;
     /* Only during the analysis. Two analyses have the same order, so `expected` is mostly the next one. */
@@ -38,6 +33,7 @@ struct literal_values *literal_values_create(struct arena *a, const struct liter
 {
     struct literal_values *v = ARENA_NEW(a, struct literal_values);
     v->earlier = v->expected = earlier != nullptr ? earlier->first : nullptr;
+    v->rows.earlier = earlier != nullptr ? earlier->rows.types : nullptr;
     return v;
 }
 
@@ -54,7 +50,12 @@ static void append(struct arena *a, struct literal_values *v, struct literal_val
 
 bool literal_values_are_empty(const struct literal_values *v)
 {
-    return v == nullptr || (v->first == nullptr && v->rows == nullptr);
+    return v == nullptr || (v->first == nullptr && v->rows.types == nullptr);
+}
+
+struct row_layouts *literal_values_rows(const struct literal_values *v)
+{
+    return v != nullptr ? (struct row_layouts *)(uintptr_t)&v->rows : nullptr;
 }
 
 static bool is_same_literal(const struct literal_value *x, const struct literal_value *y)
@@ -123,55 +124,6 @@ bool literal_values_late_hold(const struct literal_values *v, const struct type_
         x = x->next;
     }
     return x == nullptr;
-}
-
-/* ---- rows that are filled by position ---- */
-
-static bool is_own_text(const struct analyzer *z)
-{
-    return z->q->literal_values != nullptr && z->inlining == nullptr && !is_stored_text(z->env);
-}
-
-// NOLINTNEXTLINE(misc-no-recursion): a type cannot contain itself
-void literal_values_note_row(struct analyzer *z, type_oid type)
-{
-    const Sherd__V1__TypeDesc *t = is_own_text(z) ? row_type_in(z->env->catalog, type) : nullptr;
-    if (t == nullptr) {
-        return;
-    }
-    struct literal_values *v = z->q->literal_values;
-    for (const struct filled_row *x = v->rows; x != nullptr; x = x->next) {
-        if (x->type == t) {
-            return;
-        }
-    }
-    struct filled_row *row = ARENA_NEW(z->q->arena, struct filled_row);
-    *row = (struct filled_row){.next = v->rows, .type = t};
-    v->rows = row;
-    query_types(z->q, t);
-    for (size_t i = 0; i < t->n_fields; i++) {
-        literal_values_note_row(z, t->fields[i]->dropped ? 0 : t->fields[i]->type);
-    }
-}
-
-bool literal_values_have_rows(const struct literal_values *v)
-{
-    return v != nullptr && v->rows != nullptr;
-}
-
-const Sherd__V1__TypeDesc *literal_values_find_shifted(const struct literal_values *v,
-                                                       const struct catalog *c)
-{
-    for (const struct filled_row *x = v != nullptr ? v->rows : nullptr; x != nullptr; x = x->next) {
-        const Sherd__V1__TypeDesc *now = catalog_type_by_id(c, x->type->id);
-        for (size_t i = 0; now != nullptr && i < x->type->n_fields; i++) {
-            bool is_gone = i >= now->n_fields || now->fields[i]->dropped;
-            if (is_gone != x->type->fields[i]->dropped) {
-                return now;
-            }
-        }
-    }
-    return nullptr;
 }
 
 /* ---- analysis ---- */
@@ -246,7 +198,7 @@ struct status *literal_cast(struct analyzer *z, const struct type_io *io, struct
     if (z->inlining != nullptr) {
         return cast(z, body_formats(z, to, io), e, &x, out);
     }
-    literal_values_note_row(z, to);
+    row_layouts_note_filled(z, to);
     return z->q->literal_values != nullptr && io != nullptr && is_kept(to)
                ? cast_and_note(z, io, e, x, out)
                : cast(z, io, e, &x, out);

@@ -12,6 +12,7 @@
 #define ROUTER_ANALYZE_EXPR_LITERAL_VALUES_H
 
 #include "analyze/analyze.h"
+#include "row_layouts.h"
 
 /* Converts the literal `e`, which has no type yet and is not NULL. */
 struct status *literal_cast(struct analyzer *z, const struct type_io *io, struct expr *e,
@@ -25,12 +26,7 @@ bool literal_values_are_empty(const struct literal_values *v);
 bool literal_values_hold(const struct literal_values *v, const struct type_io *io);
 bool literal_values_late_hold(const struct literal_values *v, const struct type_io *io);
 
-/* Notes that the statement fills rows of this type by position, with a literal or ROW(...). It ignores a
- * type that is neither a row nor an array of rows. */
-void literal_values_note_row(struct analyzer *z, type_oid type);
-bool literal_values_have_rows(const struct literal_values *v);
-/* A noted type whose fields have other positions in `c`, or nullptr. */
-const Sherd__V1__TypeDesc *literal_values_find_shifted(const struct literal_values *v,
-                                                       const struct catalog *c);
+/* The notes on row types, which pass from plan to plan with the values. nullptr for nullptr. */
+struct row_layouts *literal_values_rows(const struct literal_values *v);
 
 #endif

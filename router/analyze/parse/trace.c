@@ -53,8 +53,8 @@ static struct trace_source *source_of(struct trace *t, uint32_t id, size_t ncolu
     }
     if (*s == NULL) {
         *s = ARENA_NEW(t->a, struct trace_source);
-        **s = (struct trace_source){NULL, id, schema, name, ARENA_ARRAY(t->a, bool, ncolumns + 1),
-                                    false};
+        **s = (struct trace_source){
+            .id = id, .schema = schema, .name = name, .used = ARENA_ARRAY(t->a, bool, ncolumns + 1)};
     }
     return *s;
 }
@@ -69,6 +69,15 @@ void trace_field(struct analyzer *z, type_oid type, const char *name)
         t != NULL ? source_of(z->env->trace, t->id, t->n_fields, "", "") : NULL;
     for (size_t i = 0; s != NULL && name != NULL && i < t->n_fields; i++) {
         s->used[i] |= !t->fields[i]->dropped && strcmp(t->fields[i]->name, name) == 0;
+    }
+}
+
+void trace_filled(struct analyzer *z, type_oid type)
+{
+    const Sherd__V1__TypeDesc *t =
+        z->env->trace != NULL ? catalog_type_by_id(z->env->catalog, type_user_id(type)) : NULL;
+    if (t != NULL) {
+        source_of(z->env->trace, t->id, t->n_fields, "", "")->is_filled = true;
     }
 }
 

@@ -43,6 +43,7 @@ struct trace_source {
     const char *schema, *name; /* as written; "": only the type */
     bool *used;                /* by ordinal */
     bool needs_key;
+    bool is_filled; /* A ROW(...) or another record becomes a value of the type. */
 };
 
 struct trace_note {
@@ -104,6 +105,7 @@ void trace_cast(struct analyzer *z, uint32_t id);
 void trace_select(struct analyzer *z, const PgQuery__SelectStmt *s, const struct block *b);
 /* A composite type is used; and so is its field of that name, unless that is NULL. */
 void trace_field(struct analyzer *z, type_oid type, const char *name);
+void trace_filled(struct analyzer *z, type_oid type);
 /* Columns of the table are read because GROUP BY has its primary key. */
 void trace_key(struct analyzer *z, const Sherd__V1__TableDesc *t);
 

@@ -7,6 +7,8 @@
  */
 #include "row_type.h"
 
+#include "analyze/uses.h"
+#include "base/scoped.h"
 #include "catalog/definition.h"
 #include "catalog/derived/row_values.h"
 #include "catalog/derived/system_row_types.h"
@@ -73,7 +75,6 @@ struct search {
     const Sherd__V1__TypeDesc *type;
     const Sherd__V1__TableDesc *table; /* found */
     const char *column;
-    struct status *st;
 };
 
 static const char *column_with(const struct search *s, const Sherd__V1__TableDesc *t)
@@ -110,72 +111,81 @@ struct status *row_type_refuse_stored(struct ddl *d, uint32_t id)
 
 /* ---- texts ---- */
 
-/* Queries know the fields as they were. Literals of a composite type follow it (type_respell()). */
-static struct status *refuse_if_spelled(void *ctx, const struct definition *def)
+static bool is_of_table(const struct search *s)
 {
-    const struct search *s = ctx;
-    bool is_table = catalog_table_by_id(s->d->catalog, s->type->id) != NULL;
-    bool is_spelled =
-        is_table && strstr(*def->sql, "'(") != NULL && column_with(s, def->table) != NULL;
-    struct id_scanner scanner = {.sql = *def->sql};
+    return catalog_table_by_id(s->d->catalog, s->type->id) != NULL;
+}
+
+/* Whether it casts to the type. That of a literal counts only for a table's row type. */
+static bool casts_to_type(const struct search *s, const char *sql)
+{
+    struct id_scanner scanner = {.sql = sql};
     struct id_token token;
+    bool casts = false;
     while (id_scanner_next(&scanner, &token)) {
         const char *id = (const char *)token.text.data;
         if (type_user_id(token.oid) == s->type->id && id[-1] == '#') {
-            is_spelled |= is_table || id - *def->sql < 5 || strncmp(id - 5, "'::\"#", 5) != 0;
+            casts |= is_of_table(s) || id - sql < 5 || strncmp(id - 5, "'::\"#", 5) != 0;
         }
     }
-    if (!is_spelled || def->sources != NULL) {
-        return NULL;
-    }
-    return status_hint(status_sql(CONSTRAINT, "2BP01",
-                                  "type %s cannot change because \"%s\" may read its values",
-                                  s->type->name, def->table->name),
-                       "Drop the constraint, default or index, and make it again.");
+    return casts;
 }
 
-static bool see_texts(void *ctx, const Sherd__V1__TableDesc *t)
+/* Whether it fills a value of the type by position. The literals of a composite type do not count, because
+ * they follow it (type_respell()). A text that cannot be analyzed counts, unless it is the table's own. */
+static struct status *fills_type(const struct search *s, const struct definition *def, bool *out)
 {
-    struct search *s = ctx;
-    s->st = definitions_each(&t->base, refuse_if_spelled, s);
-    return s->st == NULL;
+    SCOPED_ARENA(a);
+    struct analyzed_definition found;
+    TRY(definition_analyze(&s->d->x->env, a, def, &found));
+    *out = !found.is_valid && def->owner.id != s->type->id;
+    for (const struct trace_source *x = found.trace->sources; x != NULL; x = x->next) {
+        *out |= x->id == s->type->id && x->is_filled;
+    }
+    for (int i = 0; i < found.literals.n && is_of_table(s); i++) {
+        const struct literal *x = &found.literals.v[i];
+        *out |= row_type_contains(s->d, x->type, s->type) && !slice_eq(x->text, slice_str("{}"));
+    }
+    /* The cast to the type of a column or a parameter is not a part of the text. */
+    *out |= found.is_valid && found.value->type == TYPE_RECORD &&
+            row_type_contains(s->d, def->type, s->type);
+    return NULL;
 }
 
-/* Nothing respells a literal of a table's row type in the default of a parameter, or in a domain. */
-static struct status *refuse_row_literal(void *ctx, const struct definition *def)
+/* Queries know the fields as they were. */
+static struct status *refuse_if_spelled(void *ctx, const struct definition *def)
 {
     const struct search *s = ctx;
-    /* It is either the whole default, or is cast to a user's type, which is stored by its id. */
-    bool may_have_type =
-        row_type_contains(s->d, def->type, s->type) || strstr(*def->sql, "\"#") != NULL;
-    if (def->sources != NULL || !may_have_type ||
-        (strstr(*def->sql, "'(") == NULL && strstr(*def->sql, "'{") == NULL)) {
+    if (def->sources != NULL) {
         return NULL;
     }
-    return status_hint(status_sql(CONSTRAINT, "2BP01",
-                                  "type %s cannot change because \"%s\" may have a literal of it",
-                                  s->type->name,
-                                  def->routine != NULL ? def->routine->name : def->domain->name),
-                       "Remove that default or constraint, and add it again afterwards.");
-}
-
-static struct status *refuse_row_literals(struct search *s)
-{
-    struct mentioners all = mentioners_of(s->d->catalog, s->d->a, &s->type->id, 1, true);
-    for (int i = 0; i < all.n; i++) {
-        if (hit_routine(&all.v[i]) != NULL || hit_type(&all.v[i]) != NULL) {
-            TRY(definitions_each(all.v[i].desc, refuse_row_literal, s));
-        }
+    bool is_spelled = def->table != NULL && casts_to_type(s, *def->sql);
+    if (!is_spelled) {
+        TRY(fills_type(s, def, &is_spelled));
     }
-    return NULL;
+    if (!is_spelled) {
+        return NULL;
+    }
+    const char *name = def->table != NULL     ? def->table->name
+                       : def->routine != NULL ? def->routine->name
+                                              : def->domain->name;
+    return status_hint(status_sql(CONSTRAINT, "2BP01",
+                                  "type %s cannot change because \"%s\" may read its values",
+                                  s->type->name, name),
+                       "Drop the constraint, default or index, and make it again.");
 }
 
 struct status *row_type_refuse_spelled(struct ddl *d, uint32_t id)
 {
     struct search s = {.d = d, .type = catalog_type_by_id(d->catalog, id)};
-    if (s.type != NULL) {
-        each_table_mentioning(d->catalog, id, true, see_texts, &s);
+    if (s.type == NULL) {
+        return NULL;
     }
-    bool is_table = s.type != NULL && catalog_table_by_id(d->catalog, id) != NULL;
-    return s.st == NULL && is_table ? refuse_row_literals(&s) : s.st;
+    struct mentioners all = mentioners_of(d->catalog, d->a, &id, 1, true);
+    for (int i = 0; i < all.n; i++) {
+        if (hit_sequence(&all.v[i]) == NULL) {
+            TRY(definitions_each(all.v[i].desc, refuse_if_spelled, &s));
+        }
+    }
+    return NULL;
 }

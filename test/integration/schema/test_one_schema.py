@@ -271,11 +271,18 @@ def a_dropped_field_decides_nothing(p):
     got = p.admin.ask("""DO $$ DECLARE a duo = '(1)'; BEGIN ALTER TYPE duo ALTER ATTRIBUTE x TYPE text;
         CREATE TABLE k (v duo PRIMARY KEY); INSERT INTO k VALUES (a), ('(1)'); END $$""")
     expect(got == "42804", got)
-    got = p.admin.ask("""CREATE TABLE s (x int, y int); CREATE FUNCTION g(a s DEFAULT '(1,2)') RETURNS s RETURN a;
-        ALTER TABLE s DROP x, ADD z int""")
+    for fills in ("FUNCTION g(a s DEFAULT '(1,2)') RETURNS s RETURN a", "FUNCTION g(a s DEFAULT ROW(1, 2)) RETURNS s RETURN a",
+                  "FUNCTION g(a s[] DEFAULT '[2:2]={\"(1,2)\"}') RETURNS int RETURN 1", "DOMAIN d AS s CHECK (VALUE <> ROW(1, 2))",
+                  "FUNCTION h(s) RETURNS int RETURN 1; CREATE TABLE k (i int DEFAULT h('(1,2)'))",
+                  "TABLE k (v s DEFAULT (1, 2))", "TABLE k (v s[] DEFAULT '{\"(1,2)\"}')"):
+        got = p.admin.ask(f"CREATE TABLE s (x int, y int); CREATE {fills}; ALTER TABLE s DROP x, ADD z int")
+        expect(got == "2BP01", (fills, got))
+    got = p.admin.ask("""CREATE TYPE s AS (x int, y int); CREATE FUNCTION g(a s DEFAULT ROW(1, 2)::s) RETURNS s RETURN a;
+        ALTER TYPE s DROP ATTRIBUTE x, ADD ATTRIBUTE z int""")
     expect(got == "2BP01", got)
     p.admin.rows("""CREATE TABLE jobs (x int); CREATE FUNCTION add_job(payload json DEFAULT '{}') RETURNS jobs RETURN NULL::jobs;
-        ALTER TABLE jobs ADD z int""")
+        CREATE FUNCTION run(v jobs[] DEFAULT '{}') RETURNS int RETURN 1;
+        ALTER TABLE jobs ADD CHECK ((x, x) > (0, 0)); ALTER TABLE jobs ADD z int""")
     got = p.admin.ask("""DO $$ DECLARE a duo[] = '{NULL,(1)}'; BEGIN ALTER TYPE duo ALTER ATTRIBUTE x TYPE text;
         CREATE TABLE k (v duo[]); INSERT INTO k VALUES (a); END $$""")
     expect(got == "42804", got)
@@ -288,7 +295,8 @@ def a_dropped_field_decides_nothing(p):
 def a_prepared_row_does_not_shift(p):
     p.admin.rows("CREATE TYPE ab AS (a text, b text); CREATE TYPE nest AS (v ab); CREATE TABLE k (v ab); INSERT INTO k VALUES ('(A,B)')")
     statements = ("INSERT INTO k VALUES ('(A,B)')", "INSERT INTO k VALUES (ROW('A', 'B'))", """SELECT '{"(A,B)"}'::ab[]::text""",
-                  """SELECT '("(A,B)")'::nest::text""")
+                  """SELECT '("(A,B)")'::nest::text""", "SELECT ROW((v).*)::text FROM k", "SELECT x FROM k, unnest(ARRAY[v]) u (x)",
+                  "SELECT ROW(j.*)::text FROM (k JOIN unnest(ARRAY[v]) ON true) j", "SELECT FROM k, unnest(ARRAY[v]) WITH ORDINALITY")
     for i, sql in enumerate(statements):
         p.other.rows(f"PREPARE shifted{i} AS {sql}")
     p.other.rows("PREPARE reads AS SELECT (v).b FROM k")
@@ -302,6 +310,35 @@ def a_prepared_row_does_not_shift(p):
         p.admin.rows(step)
     got = p.admin.ask("EXECUTE undone")
     expect(got == "0A000", got)
+    p.admin.rows("ALTER TYPE ab RENAME ATTRIBUTE b TO old; ALTER TYPE ab RENAME ATTRIBUTE n TO b")
+    got = p.other.ask("EXECUTE reads")
+    expect(got == "0A000", got)
+
+
+def a_prepared_star_keeps_its_fields(p):
+    """It does so until a table that the statement names changes."""
+    p.admin.rows("""CREATE TABLE ab (a text, b text); INSERT INTO ab VALUES ('A', 'B'); CREATE TABLE t (x text, y text, z text);
+        CREATE FUNCTION inlined() RETURNS SETOF ab STABLE LANGUAGE sql AS 'TABLE ab';
+        CREATE FUNCTION f() RETURNS ab LANGUAGE plpgsql AS 'DECLARE r ab; BEGIN SELECT * INTO r FROM ab; RETURN r; END'""")
+    queries = ("SELECT (f()).*", "SELECT * FROM f()", "SELECT * FROM inlined()", "SELECT * FROM f() WITH ORDINALITY",
+               "SELECT b FROM f()", "SELECT (ab).* FROM ab", "TABLE ab")
+    inserts = [f"INSERT INTO t {sql} RETURNING x, y, z" for sql in queries]
+    for i, sql in enumerate(inserts):
+        p.app.rows(f"PREPARE star{i} AS {sql}")
+    seen = []
+    for change in "ALTER TABLE ab ADD n text; UPDATE ab SET n = 'N'", "ALTER TABLE ab DROP a; ALTER TABLE t ADD w text":
+        p.admin.rows(change)
+        seen += [p.app.ask(run) for i, sql in enumerate(inserts) for run in (f"EXECUTE star{i}", sql, f"EXECUTE star{i}")]
+    return seen
+
+
+def a_table_is_like_a_composite_type(p):
+    p.admin.rows("""CREATE DOMAIN whole AS int; CREATE TYPE ab AS (old int, a varchar(3), b whole); ALTER TYPE ab DROP ATTRIBUTE old;
+        COMMENT ON COLUMN ab.b IS 'kept'; CREATE TABLE t (id int, LIKE ab INCLUDING ALL)""")
+    return [p.admin.ask(sql) for sql in (
+        """SELECT attname, format_type(atttypid, atttypmod), col_description(attrelid, attnum) FROM pg_attribute
+            WHERE attrelid = 't'::regclass AND attnum > 0 ORDER BY attnum""",
+        "CREATE TABLE u (a int, LIKE ab)", "CREATE TABLE u (LIKE whole)", "DROP TYPE ab")]
 
 
 def a_stable_function_gets_a_usable_snapshot(p):
@@ -678,7 +715,7 @@ def main():
               a_schema_change_may_follow_a_catalog_query, a_statement_keeps_its_turn, an_upsert_waits_for_its_index,
               a_schema_change_judges_the_new_schema, a_cascade_reaches_the_domain_of_another_role,
               a_stable_function_gets_a_usable_snapshot, a_batch_of_rows_can_be_cancelled,
-              a_statement_that_waited_does_not_say_that_it_skips]
+              a_statement_that_waited_does_not_say_that_it_skips, a_prepared_star_keeps_its_fields, a_table_is_like_a_composite_type]
     alone = [a_repeated_deadlock_is_reported, retries_share_one_lock_timeout, catalogs_keep_their_snapshot,
              other_transactions_see_fresh_catalogs, a_snapshot_refuses_what_it_would_misread, an_attached_partition_is_a_conflict,
              a_dump_refuses_a_restarted_sequence, only_lone_queries_pass_a_rewrite, a_schema_change_passes_its_own_parse,
