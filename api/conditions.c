@@ -1,7 +1,4 @@
-/*
- * See api/conditions.h. These findings need nothing but a status. The server makes them, and so does the
- * command line if the server is of a release that gives no verdict.
- */
+/* See api/conditions.h. These findings need nothing but a status. */
 #include "api/conditions.h"
 
 #include "api/disk_text.h"

@@ -396,9 +396,6 @@ static void print_encryption(const status_reply *r)
 
 static void print_resilience(const char *before, const Sherd__V1__Resilience *x, const char *after)
 {
-    if (x == NULL) {
-        return;
-    }
     if (x->failures < 0) {
         printf("%s has a group without a majority", before);
     } else {
@@ -528,7 +525,7 @@ static int print_check(const status_reply *r)
         printf(", standby lag %.1f s", (double)r->pair->lag_ms / 1000);
     }
     print_resilience("; the cluster", r->resilience, "");
-    if (r->resilience != NULL && r->resilience->limit[0] != '\0') {
+    if (r->resilience->limit[0] != '\0') {
         printf(": %s", r->resilience->limit);
     }
     printf("\n");
@@ -744,12 +741,8 @@ static void print_json(const status_reply *r)
     json_findings(r->verdict);
     printf("],\"links\":[");
     json_links(r);
-    if (r->resilience != NULL) {
-        printf("],\"failures_tolerated\":%d,\"failures_limit\":", r->resilience->failures);
-        json_string(r->resilience->limit);
-    } else {
-        printf("],\"failures_tolerated\":null,\"failures_limit\":\"\"");
-    }
+    printf("],\"failures_tolerated\":%d,\"failures_limit\":", r->resilience->failures);
+    json_string(r->resilience->limit);
     printf(",\"differences\":[");
     for (size_t i = 0; i < r->n_differences; i++) {
         printf("%s", i == 0 ? "" : ",");
@@ -847,7 +840,7 @@ int command_status(int argc, char **argv)
     status_reply *reply = NULL;
     struct status *st = cluster_status(host, port, CONNECT_TIMEOUT_MS, a, &reply);
     int code = EXIT_OK;
-    if (st == NULL && reply->verdict == NULL) {
+    if (st == NULL && (reply->verdict == NULL || reply->resilience == NULL)) {
         st = status_hint(status_new(UNSUPPORTED, "the node's release is too old for this client"),
                          "Upgrade the cluster, or use the client of its own release.");
     }

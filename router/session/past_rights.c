@@ -8,7 +8,6 @@
 #include "catalog/objects.h"
 #include "catalog/versions.h"
 #include "metadata/holds.h"
-#include "metadata/rights_keys.h"
 #include "past.h"
 #include "schema/change.h"
 #include "session/routine/routine_frame.h"
@@ -31,32 +30,19 @@ void past_rights_free(struct router *r)
     }
 }
 
-static struct status *ask_leader(struct fiber *f, struct router *r, uint64_t from, struct arena *a,
-                                 Sherd__V1__MetaPastReply **out)
-{
-    Sherd__V1__MetaPastRequest q = SHERD__V1__META_PAST_REQUEST__INIT;
-    q.from = from;
-    q.only_rights = true;
-    return meta_call(f, r->meta, RPC_META_PAST, &q, a, (void **)out);
-}
-
 static struct status *fetch_history(struct fiber *f, struct router *r, uint64_t revision,
                                     uint64_t from)
 {
     struct arena *a = arena_create(SIZE_MAX);
     Sherd__V1__MetaPastReply *reply = NULL;
     arena_set_account(a, NULL); /* It outlives the session. */
-    struct status *st = ask_leader(f, r, from, a, &reply);
+    Sherd__V1__MetaPastRequest q = SHERD__V1__META_PAST_REQUEST__INIT;
+    q.from = from;
+    q.only_rights = true;
+    struct status *st = meta_call(f, r->meta, RPC_META_PAST, &q, a, (void **)&reply);
     if (st != NULL) {
         arena_destroy(a);
         return status_wrap(st, "could not check the privileges at the time that is read");
-    }
-    size_t count = 0;
-    for (size_t i = 0; i < reply->n_catalog; i++) {
-        Sherd__V1__ArchiveEntry *e = reply->catalog[i];
-        if (e->until != UINT64_MAX && key_decides_rights(pb_slice(e->key))) {
-            reply->catalog[count++] = e;
-        }
     }
     past_rights_free(r);
     r->rights_history = ARENA_NEW(a, struct rights_history);
@@ -64,7 +50,7 @@ static struct status *fetch_history(struct fiber *f, struct router *r, uint64_t 
         (struct rights_history){.arena = a,
                                 .revision = revision,
                                 .from = from,
-                                .versions = versions_sort(a, reply->catalog, count)};
+                                .versions = versions_sort(a, reply->catalog, reply->n_catalog)};
     return NULL;
 }
 

@@ -82,9 +82,6 @@ struct status *duties_store(struct fiber *f, const struct site_run *run,
                             const Sherd__V1__PrimaryDuties *duties)
 {
     struct meta_client *meta = run->router->meta;
-    if (duties == NULL) {
-        return NULL;
-    }
     SCOPED_CHANGE(d, f, run->router);
     struct slice value = pb_pack_in(duties, d.a);
     struct slice old;

@@ -20,7 +20,7 @@ void duties_add_keys(struct fiber *f, struct router *r, struct arena *a,
                      Sherd__V1__PrimaryDuties *duties);
 /* The names of the slots with commas between them, or "". */
 const char *duties_slot_names(struct arena *a, const Sherd__V1__PrimaryDuties *duties);
-/* Keeps them for a promotion. A primary of an earlier release sends NULL. */
+/* Keeps them for a promotion. */
 struct status *duties_store(struct fiber *f, const struct site_run *run,
                             const Sherd__V1__PrimaryDuties *duties) STATUS_MUST_CHECK;
 /* *out is NULL if none are stored. */

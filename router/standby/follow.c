@@ -306,6 +306,7 @@ static struct status *poll_primary(struct fiber *f, struct rounds *x)
     if (reply->polled->epoch > x->progress.held_from) {
         return stop(x);
     }
+    TRY(need_answer(reply->polled->duties));
     TRY(duties_store(f, x->run, reply->polled->duties));
     x->primary_now = reply->polled->now;
     x->drawn_ms = x->progress.contact_ms;

@@ -4,7 +4,7 @@
  *   3 u8 | kind u8 | flags u8 | allowance u8 | from u64 | to u64 | incarnation u64 | token u64 |
  *   epoch u64 | number u64 | echo u64 | payload
  *
- * Since release 0.11, the payload of a PROBE_REPLY is its sender's incarnation u64 | clock in nanoseconds u64.
+ * The payload of a PROBE_REPLY is its sender's incarnation u64 | clock in nanoseconds u64.
  *
  * The first byte tells it from a Raft envelope, which begins with 1 or 2. On the gRPC port, it is a
  * field of the envelope (api/frames.h).

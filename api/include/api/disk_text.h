@@ -5,7 +5,7 @@
 #include "base/arena.h"
 #include "sherd/v1/metadata.pb-c.h"
 
-/* What a replica takes in files. Releases that do not tell it do not compress either. */
+/* What a replica takes in files. A report leaves it out if it equals the size of the data. */
 static inline uint64_t disk_bytes_of(const Sherd__V1__ReplicaStatus *r)
 {
     return r->disk_bytes != 0 ? r->disk_bytes : r->bytes;

@@ -232,7 +232,7 @@ static struct status *find_remedy(struct migration *m, const char **tried, bool 
     TRY(sql_run(&m->cluster, "ROLLBACK"));
     TRY(is_carry_due(m, out_is_due));
     TRY(sql_rows(&m->cluster, &r,
-                 "SELECT to_jsonb(s) ->> 'error_table', error FROM sherd_subscriptions s"
+                 "SELECT error_table, error FROM sherd_subscriptions"
                  " WHERE name = '%s' AND state = 'stopped'",
                  m->name));
     if (*out_is_due || r.count == 0 || rows_text(&r, 0, 0) == NULL) {

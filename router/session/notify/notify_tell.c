@@ -114,7 +114,7 @@ static void tell_fiber(struct fiber *f, void *arg)
         /* An announcement may have overtaken an older answer of the same router. */
         for (size_t i = 0; i < count && d->announcements == announcements; i++) {
             const Sherd__V1__NotifiedReply *reply = calls[i].reply;
-            if (reply != NULL && reply->will_announce && !reply->has_listeners) {
+            if (reply != NULL && !reply->has_listeners) {
                 set_add(&d->deaf, calls[i].to_node);
             }
         }
@@ -180,7 +180,7 @@ void notify_note_listener(struct router *r, struct notify_database *d)
 void notify_answer(const struct router *r, struct notify_database *d, uint64_t from_node,
                    const Sherd__V1__NotifiedRequest *q, Sherd__V1__NotifiedReply *reply)
 {
-    reply->will_announce = true;
+    reply->will_announce = true; /* Only release 1.0.0-rc.1 reads it. */
     reply->has_listeners = d != NULL && counts_as_listening(r, d);
     if (d != NULL && q->is_listening) {
         d->announcements++;

@@ -45,11 +45,7 @@ export function blockers(sessions) {
 
 /** @param {Cluster} c @returns {Generator<Finding>} */
 function* verdict(c) {
-  if (c.findings === undefined) { // A node without the role router has passed the call on to an older one.
-    yield { tone: 'warning', what: 'The node that has answered is of an older release, and gives no verdict.',
-      remedy: 'Run "sherd status", or open the console of a node with the role router.' };
-  }
-  for (const { condition, severity, message, remedy, shard } of c.findings ?? []) {
+  for (const { condition, severity, message, remedy, shard } of c.findings) {
     const page = PAGES.find(([part]) => part.test(condition));
     yield { tone: severity === 'notice' ? 'plain' : severity, what: sentence(message), remedy,
       link: shard > 0 ? ['Show the shard', route('shards', { shard })] : page && [page[1], route(page[2])] };
@@ -66,7 +62,7 @@ function* remarks(c) {
   if (c.balance_off) {
     yield { tone: 'plain', what: 'Rebalancing is off.', remedy: 'Turn it on with "sherd shard balance on".' };
   }
-  if (c.warning && !c.findings?.some((f) => f.condition === 'CertificateEndsSoon')) {
+  if (c.warning && !c.findings.some((f) => f.condition === 'CertificateEndsSoon')) {
     yield { tone: 'plain', what: sentence(c.warning), remedy: 'See docs/operating/security.md.' };
   }
 }

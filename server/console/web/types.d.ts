@@ -21,7 +21,7 @@ export interface PlacedTable extends TableName { id: number; shards: number[] }
 export interface Slot { name: string; lag_ms: number; node: number; lost_reason: string }
 export interface Finding { condition: string; severity: 'notice' | 'warning' | 'critical'; message: string; remedy: string; shard: number }
 export interface Cluster {
-  findings?: Finding[];
+  findings: Finding[];
   standby?: { role: string; state: string; lag_ms: number };
   reaches_majority: boolean; links: Link[]; resilience?: { failures: number; limit: string };
   node: number; is_from_leader: boolean; lost_majority: Status | null; warning: string | null; metadata_leader: number;

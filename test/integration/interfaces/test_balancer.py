@@ -141,7 +141,7 @@ def clients_prefer_the_lead_node(stack):
     await_behind(nodes, port, lead)
     await_behind(nodes, haproxy(stack, deployed), lead)
 
-    # An earlier release does not know the route, so nobody leads. The last balancer is planted: it has no fallback.
+    # With an unknown route, nobody leads. The last balancer is planted: it has no fallback.
     await_behind(nodes, haproxy(stack, deployed.replace("/lead", "/unknown")), other)
     leaderless = sample(nodes).replace("/lead", "/unknown")
     await_behind(nodes, haproxy(stack, leaderless), 1)

@@ -561,6 +561,8 @@ static struct status *cluster_status(struct fiber *f, struct rpc_context *ctx, c
     r->n_shards = 1;
     r->shards = ARENA_ARRAY(a, Sherd__V1__ShardDesc *, 1);
     r->shards[0] = shard;
+    r->resilience = ARENA_NEW(a, Sherd__V1__Resilience);
+    sherd__v1__resilience__init(r->resilience);
     struct diagnosis found = {.arena = a};
     diagnosis_of_status(&found, r);
     r->verdict = diagnosis_verdict(&found);
