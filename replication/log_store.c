@@ -38,7 +38,7 @@ struct log_store {
     struct buf news;
     uint64_t started_ns;
     uint64_t warn_from_ns;
-    struct metric *sync_seconds, *sync_us;
+    struct metric *sync_seconds;
     struct metric *ops;
 };
 
@@ -64,8 +64,6 @@ struct log_store *log_store_create(struct loop *l, struct store *s)
     ls->job.done = job_done;
     ls->kick.run = kick_task;
     ls->batch = store_batch_create(s);
-    ls->sync_us =
-        metric_histogram("sherd_raft_log_sync_us", NULL, "Old name of sherd_raft_log_sync_seconds");
     ls->sync_seconds =
         metric_histogram("sherd_raft_log_sync_seconds", NULL, "Time of one synced log write");
     ls->ops = metric_counter("sherd_raft_log_ops_total", NULL, "Operations written by the log");
@@ -447,7 +445,6 @@ static void measure_sync(struct log_store *ls)
     uint64_t now = loop_clock_ns(ls->loop);
     uint64_t sync_us = (now - ls->started_ns) / 1000;
     metric_observe_us(ls->sync_seconds, sync_us);
-    metric_observe_us(ls->sync_us, sync_us);
     if (sync_us / 1000 >= SLOW_MS && now >= ls->warn_from_ns) {
         ls->warn_from_ns = now + ms_to_ns(WARN_EACH_MS);
         LOGW("raft", "slow disk: a synced write of the log took %llu ms",
