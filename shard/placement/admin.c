@@ -514,7 +514,7 @@ static struct status *on_wipe(struct fiber *f, struct rpc_context *ctx, const vo
     }
     TRY(led(f, handler_ctx, q->shard_id, &r, &p));
     struct status *st = raise_watermark(f, r->server, p, q->watermark);
-    return done(r, p, st != NULL ? st : gc_wipe_in_run(f, p, ranges, q->n_ranges, q->site_run));
+    return done(r, p, st != NULL ? st : gc_wipe(f, p, ranges, q->n_ranges, q->site_run));
 }
 
 static struct status *on_set_bases(struct fiber *f, struct rpc_context *ctx, const void *request,

@@ -442,13 +442,8 @@ static struct status *wipe_space(struct fiber *f, struct wiping *w, uint8_t spac
     }
 }
 
-struct status *gc_wipe(struct fiber *f, struct part *p, const struct key_span *ranges, size_t n)
-{
-    return gc_wipe_in_run(f, p, ranges, n, 0);
-}
-
-struct status *gc_wipe_in_run(struct fiber *f, struct part *p, const struct key_span *ranges,
-                              size_t n, uint64_t site_run)
+struct status *gc_wipe(struct fiber *f, struct part *p, const struct key_span *ranges, size_t n,
+                       uint64_t site_run)
 {
     struct wiping w SCOPED(wiping_deinit) = {.p = p, .site_run = site_run};
     w.has_many_ranges = n >= MANY_RANGES;

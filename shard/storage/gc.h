@@ -22,11 +22,9 @@ struct status *gc_collect_now(struct fiber *f, struct replica *r, struct part *p
 struct status *gc_start(struct replica *r, const Sherd__V1__GcRequest *q) STATUS_MUST_CHECK;
 /* Runs fences_reclaim() in the background. */
 void gc_start_fences(struct replica *r);
-/* MOVED unless the shard has all the ranges until the end. */
-struct status *gc_wipe(struct fiber *f, struct part *p, const struct key_span *ranges,
-                       size_t n) STATUS_MUST_CHECK;
-/* The same for a run of the site's job, unless that is 0. CANCELLED once a later run has fenced it off. */
-struct status *gc_wipe_in_run(struct fiber *f, struct part *p, const struct key_span *ranges,
-                              size_t n, uint64_t site_run) STATUS_MUST_CHECK;
+/* MOVED unless the shard has all the ranges until the end. site_run is a run of the site's job, or 0.
+ * CANCELLED once a later run has fenced it off. */
+struct status *gc_wipe(struct fiber *f, struct part *p, const struct key_span *ranges, size_t n,
+                       uint64_t site_run) STATUS_MUST_CHECK;
 
 #endif

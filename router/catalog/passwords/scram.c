@@ -18,7 +18,6 @@ enum {
     SALT_LEN = 16,
     SALT_MAX = 64,
     NONCE_RAW = 18,
-    NONCE_LEN = 24, /* base64 of it */
     ITERATIONS = 4096,
     ITERATIONS_MAX = 1000000,
     PREPARED_MAX = 4096,

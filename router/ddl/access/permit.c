@@ -178,21 +178,20 @@ static struct status *permit_createrole(struct ddl *d, const void *s)
     return handle_unless(d, role_denied_unless(ddl_may_create_roles(d)), HANDLE_CREATE_IN, 0);
 }
 
-static struct status *permit_role(struct ddl *d, const Sherd__V1__RoleDesc *r, bool by_itself)
+static struct status *permit_role(struct ddl *d, const Sherd__V1__RoleDesc *r)
 {
-    return r != NULL ? handle_unless(d, role_may_alter(d, r, by_itself), HANDLE_CHANGE, r->oid)
-                     : NULL;
+    return r != NULL ? handle_unless(d, role_may_alter(d, r, true), HANDLE_CHANGE, r->oid) : NULL;
 }
 
 static struct status *permit_alter_role(struct ddl *d, const PgQuery__AlterRoleStmt *s)
 {
-    return permit_role(d, peek_role(d, s->role), true);
+    return permit_role(d, peek_role(d, s->role));
 }
 
 static struct status *permit_alter_role_set(struct ddl *d, const PgQuery__AlterRoleSetStmt *s)
 {
     if (s->role != NULL) {
-        return permit_role(d, peek_role(d, s->role), true);
+        return permit_role(d, peek_role(d, s->role));
     }
     return s->database[0] != '\0' ? own_named(d, ACL_DATABASE, s->database)
                                   : superusers_only("alter settings globally");

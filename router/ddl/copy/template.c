@@ -71,11 +71,6 @@ enum database_contents database_contents(const struct catalog *c, uint32_t id)
     return x.found;
 }
 
-bool database_is_empty(const struct catalog *c, uint32_t id)
-{
-    return database_contents(c, id) <= CONTENTS_ATTRIBUTES;
-}
-
 struct status *pause_jobs_read(struct arena *a, const char *value, bool *out)
 {
     struct datum v = DATUM_NULL;

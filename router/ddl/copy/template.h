@@ -53,8 +53,6 @@ enum database_contents {
 };
 #define PUBLIC_SCHEMA_COMMENT "standard public schema"
 enum database_contents database_contents(const struct catalog *c, uint32_t id);
-/* Whether it has no objects and no publications. */
-bool database_is_empty(const struct catalog *c, uint32_t id);
 /* CREATE DATABASE ... TEMPLATE: as of one moment, while others write. It commits by itself.
  * fresh: the descriptor of the copy, but for its id. */
 struct status *database_copy(struct ddl *d, const Sherd__V1__DatabaseDesc *from,

@@ -13,8 +13,6 @@ struct status *geos_difference(struct arena *a, const struct geom *x, const stru
 /* The style is a list such as "quad_segs=4 endcap=flat". */
 struct status *geos_buffer(struct arena *a, const struct geom *g, double radius, struct slice style,
                            struct geom *out) STATUS_MUST_CHECK;
-struct status *geos_make_valid(struct arena *a, const struct geom *g,
-                               struct geom *out) STATUS_MUST_CHECK;
 struct status *geos_reduce_precision(struct arena *a, const struct geom *g, double grid,
                                      struct geom *out) STATUS_MUST_CHECK;
 /* It is fast, but the result may be invalid. */

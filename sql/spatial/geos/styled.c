@@ -189,11 +189,6 @@ static struct status *make_valid(struct arena *a, const struct geom *g, struct s
     return NULL;
 }
 
-struct status *geos_make_valid(struct arena *a, const struct geom *g, struct geom *out)
-{
-    return make_valid(a, g, slice_str(""), out);
-}
-
 static struct status *drop_unreal_vertices(struct geom *run, UNUSED void *arg)
 {
     uint32_t kept = 0;

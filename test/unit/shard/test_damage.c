@@ -116,7 +116,7 @@ static void collect(struct fiber *f, void *arg)
 static void wipe(struct fiber *f, void *arg)
 {
     struct key_span range = {.start = slice_str("k0"), .end = slice_str("k9")};
-    ended = gc_wipe(f, ((struct world *)arg)->part, &range, 1);
+    ended = gc_wipe(f, ((struct world *)arg)->part, &range, 1, 0);
 }
 
 static void collecting_and_wiping_stop_before_what_they_cannot_read(void **state)

@@ -39,7 +39,7 @@ static void wipe(struct fiber *f, void *arg)
 {
     struct world *w = arg;
     struct key_span range = {.start = slice_str("k1"), .end = slice_str("k3")};
-    assert_null(gc_wipe(f, w->part, &range, 1));
+    assert_null(gc_wipe(f, w->part, &range, 1, 0));
 }
 
 static size_t count_keys(struct world *w, char space)
@@ -450,7 +450,7 @@ static void wipe_several(struct fiber *f, void *arg)
 {
     const struct key_span ranges[] = {{.start = slice_str("a"), .end = slice_str("b")},
                                       {.start = slice_str("kkkkkkkk2"), .end = slice_str("l")}};
-    assert_null(gc_wipe(f, ((struct world *)arg)->part, ranges, 2));
+    assert_null(gc_wipe(f, ((struct world *)arg)->part, ranges, 2, 0));
 }
 
 static void a_wipe_deletes_bases_first_and_small_ranges_together(void **state)

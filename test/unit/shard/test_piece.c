@@ -162,7 +162,7 @@ static void writers_wait_and_readers_do_not(void **state)
 static void wipe_run(struct fiber *f, void *arg)
 {
     struct key_span range = {.start = slice_str("a"), .end = slice_str("b")};
-    assert_null(gc_wipe(f, ((struct world *)arg)->part, &range, 1));
+    assert_null(gc_wipe(f, ((struct world *)arg)->part, &range, 1, 0));
 }
 
 static void an_undo_restores_no_wiped_key(void **state)
