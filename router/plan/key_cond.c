@@ -352,7 +352,6 @@ static struct key_cond *of_record(const struct derivation *d, const struct expr 
         leaf.accepts == (KEY_BELOW | KEY_ABOVE) || !is_value(d, leaf.values[0])) {
         return NULL;
     }
-    bool is_exact = is_equality && n == ctid_fields(subject, &fields); /* without a version */
     for (int i = 0; i < n; i++) {
         const struct key_part *part = &d->key->parts[i];
         if (fields[i]->kind != EXPR_COLUMN || fields[i]->index != part->var || part->ordinal < 0 ||
@@ -360,7 +359,6 @@ static struct key_cond *of_record(const struct derivation *d, const struct expr 
             (!is_equality && part->form.locale != NULL)) {
             return NULL;
         }
-        is_exact &= !locale_is_nondeterministic(part->form.locale);
     }
     uint64_t columns = key_first(n), points = is_equality ? columns : 0;
     struct key_cond *c = ARENA_NEW(d->a, struct key_cond);
@@ -372,7 +370,6 @@ static struct key_cond *of_record(const struct derivation *d, const struct expr 
                                   .single = leaf.is_array ? 0 : points,
                                   .likely = points,
                                   .not_null = columns,
-                                  .is_exact = is_exact,
                                   .is_list = leaf.is_array};
     return c;
 }

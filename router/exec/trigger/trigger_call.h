@@ -41,7 +41,7 @@ struct trigger_event {
     struct transition_tables *transitions;
     uint32_t role; /* that the function runs as; 0: the current one */
     struct row_ids old_ids;
-    uint32_t new_version; /* of an AFTER trigger that reads ctid */
+    uint32_t new_version;            /* of an AFTER trigger that reads ctid */
     const struct row_origin *origin; /* of a deferred event's rows; else NULL */
 };
 

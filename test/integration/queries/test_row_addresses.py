@@ -1,6 +1,6 @@
 #!/usr/bin/python3
-"""ctid as a tid, where sql/row_addresses.sql cannot see it: every kind of key, other sessions, two keys of one address, rows that
-change, and PostgreSQL's postgres_fdw. Needs root: PostgreSQL runs as user postgres.     test_row_addresses.py [CASE...]"""
+"""ctid as a tid, where sql/row_addresses.sql cannot see it: every kind of key, other sessions, rows that change or are written
+again, and PostgreSQL's postgres_fdw. Needs root: PostgreSQL runs as user postgres.     test_row_addresses.py [CASE...]"""
 import re
 import sys
 from concurrent.futures import ThreadPoolExecutor
@@ -24,7 +24,6 @@ KEYS = {"small": ("k int2 PRIMARY KEY", ["-32768", "0", "32767"]),
         "lists": ("k int[] PRIMARY KEY", ["'{}'", "'{1}'", "'{1,NULL}'"]),
         "pairs": ("k text, part serial, PRIMARY KEY (k, part)", ["'a'", "'a'", "'b'"]),
         "hidden": ("k int", ["1", "1", "NULL"])}
-COLLIDING = (2100846, 7590955)  # found by a search for two bigints of one address
 
 # None of these shows an address or depends on their order. The table t has the rows n = 0, 1, 2.
 EVERYWHERE = r"""
@@ -228,9 +227,12 @@ def ranges_of_blocks_fail(c):
         query(conn, "UPDATE far SET k = k")
         same([query(conn, f"SELECT count(*) FROM far WHERE ctid {op} %s", [last])[0][0] for op in ("<", "<=", ">", ">=")], [8, 9, 2, 3])
     query(conn, "CREATE TABLE paged (k text PRIMARY KEY); INSERT INTO paged SELECT generate_series(1, 100)")
+    (peak, address), = query(conn, """SELECT n, t FROM (SELECT row_number() OVER w n, ctid::text::tid t, lag(ctid::text::tid) OVER w a,
+                                                             lead(ctid::text::tid) OVER w b FROM paged WINDOW w AS (ORDER BY k)) x
+                                      WHERE t > a AND t > b LIMIT 1""")
+    query(conn, f"SELECT ctid FROM paged ORDER BY ctid OFFSET {peak - 2} LIMIT 3")  # Its greatest tid is in its middle.
+    refused(conn, f"SELECT FROM paged WHERE ctid > '{address}'", "0A000")
     page = [address for address, in query(conn, "SELECT ctid FROM paged ORDER BY ctid LIMIT 50")]
-    greatest = max(page, key=lambda address: [int(part) for part in address[1:-1].split(",")])
-    refused(conn, f"SELECT FROM paged WHERE ctid > '{greatest}'", "0A000")
     same([len(query(conn, "SELECT k FROM paged WHERE ctid > %s", [bound])) for bound in page], list(range(99, 49, -1)))
 
 
@@ -347,21 +349,31 @@ def found_by_the_index(c):
         expect(rows_read(conn, f"SELECT * FROM {table} WHERE ctid IN ('{one}', '{other}', '(0,0)')") <= 2, table)
 
 
-def two_keys_of_one_address(c):
-    first, second = COLLIDING
+def equal_values(c):
+    """Each write gives its row a new version, whatever its values are, and a second run of the write gives the same one."""
     conn = c.connect()
-    query(conn, f"CREATE TABLE twins (k int8 PRIMARY KEY); INSERT INTO twins VALUES ({first}), ({second})")
-    for key in first, second:
-        reader = c.connect()
-        (address,), = query(reader, f"SELECT ctid FROM twins WHERE k = {key}")
-        same(query(reader, "SELECT k FROM twins WHERE ctid = %s FOR UPDATE", [address]), [(key,)])
-    same(query(conn, "SELECT ctid FROM twins"), [(address,)] * 2)
-    for sql in (f"DELETE FROM twins WHERE ctid = '{address}'", f"DELETE FROM twins WHERE ctid IN ('{address}', '(0,0)')",
-                f"DELETE FROM twins USING (SELECT '{address}'::tid a OFFSET 0) x WHERE ctid = a"):
-        for session in (conn, c.connect()):
-            refused(session, sql, "21000")
-    refused(c.connect(), f"SELECT * FROM twins WHERE ctid > '{address}'", "55000")
-    same(query(conn, f"DELETE FROM twins WHERE ctid IN (SELECT ctid FROM twins WHERE k = {first}) RETURNING k"), [(first,)])
+    query(conn, "CREATE TABLE same (k int PRIMARY KEY, n int); CREATE TABLE seen (c tid, x xid)")
+    note = "INSERT INTO seen SELECT ctid, xmin FROM same"
+    writes = ["INSERT INTO same VALUES (1, 0)", "UPDATE same SET n = 0", "UPDATE same SET n = n * random() * 0",
+              "INSERT INTO same VALUES (1, 0) ON CONFLICT (k) DO UPDATE SET n = 0",
+              "MERGE INTO same USING (SELECT) s ON true WHEN MATCHED THEN UPDATE SET n = 0"]
+    writes += [*writes[1:], "DELETE FROM same; " + writes[0], "TRUNCATE same; " + writes[0]]
+    steps = "; ".join(f"{write}; {note}" for write in writes) + "; DELETE FROM same"
+    for sql in *steps.split("; "), steps, f"DO $$ BEGIN {steps}; END $$", writes[0]:
+        query(conn, sql)
+    for new_type in "int8", "int4", "int8":
+        query(conn, f"ALTER TABLE same ALTER n TYPE {new_type} USING n + 0; {note}")
+    count = 3 * len(writes) + 3
+    same(query(conn, "SELECT count(*), count(DISTINCT c), count(DISTINCT x::text) FROM seen"), [(count,) * 3])
+
+    other = c.connect()
+    query(conn, "CREATE TABLE skewed (k int PRIMARY KEY, n int); INSERT INTO skewed VALUES (1, 0)")
+    query(conn, "BEGIN; SELECT count(*) FROM skewed WHERE n >= 0")
+    written = query(conn, "INSERT INTO same VALUES (2, 0) RETURNING ctid, xmin")
+    query(other, "UPDATE skewed SET n = 1")
+    query(conn, "COMMIT")
+    same(query(other, "SELECT ctid, xmin FROM same WHERE k = 2"), written)
+    refused(c.connect(), f"SELECT * FROM same WHERE ctid > '{written[0][0]}'", "55000")
 
 
 def hidden_columns(c):
@@ -419,7 +431,7 @@ if __name__ == "__main__":
     with Cluster(1) as cluster:
         code = run_cases([(f.__name__, lambda f=f: f(cluster))
                           for f in (every_kind_of_key, tid_everywhere, read_by_key, ranges_of_blocks_fail, parts_of_addresses_fail,
-                                    changed_rows, changed_during_a_wait, partitions, found_by_the_index, two_keys_of_one_address,
+                                    changed_rows, changed_during_a_wait, partitions, found_by_the_index, equal_values,
                                     hidden_columns, definitions, postgres_fdw)
                           if f.__name__ in sys.argv or len(sys.argv) == 1])
     sys.exit(code)

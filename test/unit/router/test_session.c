@@ -7,7 +7,13 @@
 
 #include <cmocka.h>
 
+#include "base/mem.h"
+#include "base/scoped.h"
+#include "session/functions/row_addresses.h"
 #include "session_world.h"
+#include "sql/array.h"
+#include "sql/codec.h"
+#include "sql/composite.h"
 
 #include <string.h>
 
@@ -339,8 +345,51 @@ static void client_sees(void **state)
     assert_int_equal(wrong, 0);
 }
 
+/* The key and the version of a row that has only this bigint, and no stamp. */
+static struct datum key_of(struct arena *a, int64_t value)
+{
+    SCOPED_BUF(row);
+    struct datum fields[2] = {datum_int(value)}, key;
+    row_encode(&row, &(struct row_column){.type = TYPE_INT8, .typmod = -1}, 1, fields);
+    fields[1] = datum_int(row_version(buf_slice(&row)));
+    struct composite record = {.n = 2, .types = (type_oid[]){TYPE_INT8, TYPE_XID}, .v = fields};
+    assert_null(composite_build(a, &record, &key));
+    return key;
+}
+
+static void expect_ambiguous(struct status *st)
+{
+    assert_non_null(st);
+    assert_string_equal(st->sqlstate, "21000");
+    status_free(st);
+}
+
+/* A search has found these two keys. No SQL can choose a stamp, and so none can make such rows. */
+static void two_keys_of_one_address_are_refused(void **state)
+{
+    (void)state;
+    SCOPED_ARENA(a);
+    struct session *s = MEM_NEW(struct session);
+    struct datum first = key_of(a, 2100846), second = key_of(a, 7590955), address, again, out;
+    assert_null(address_call(s, ADDRESS_GIVE, &first, 1, a, &address));
+    assert_null(address_call(s, ADDRESS_PEEK, &second, 1, a, &again));
+    assert_memory_equal(address.p, again.p, address.len);
+
+    struct datum bound[] = {address, datum_int(0), datum_int(0), datum_int(0)};
+    assert_null(address_call(s, ADDRESS_BOUND, bound, 4, a, &out));
+    assert_null(address_call(s, ADDRESS_FOUND, (struct datum[]){datum_int(1), first}, 2, a, &out));
+    expect_ambiguous(
+        address_call(s, ADDRESS_FOUND, (struct datum[]){datum_int(1), second}, 2, a, &out));
+    expect_ambiguous(address_call(s, ADDRESS_BOUND, bound, 4, a, &out));
+    struct datum list[4] = {array_build(a, TYPE_TID, &address, 1), datum_int(-1)};
+    expect_ambiguous(address_call(s, ADDRESS_KEYS, list, 2, a, &out));
+    address_book_free(s->addresses);
+    mem_free(s);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(client_sees)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(client_sees),
+                                       cmocka_unit_test(two_keys_of_one_address_are_refused)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
