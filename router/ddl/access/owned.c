@@ -316,8 +316,11 @@ struct status *owned_leave_temporary_schemas(struct ddl *d, uint32_t role)
 struct status *owned_refuse_drop(struct ddl *d, const Sherd__V1__RoleDesc *r)
 {
     struct reasons why = {.d = d, .role = r->oid};
+    bool has_temporary = false;
     for (const struct owned *x = owned_by(d, 0, r->oid); x != NULL; x = x->next) {
         struct acl_object o = owned_object(d, x);
+        const Sherd__V1__SchemaDesc *schema = catalog_schema_by_id(d->catalog, x->schema);
+        has_temporary |= schema != NULL && schema->temp_node != 0;
         reason(&why, "owner of", &o);
     }
     struct access_list l = access_entries(d->catalog, d->a, 0, r->oid);
@@ -341,13 +344,19 @@ struct status *owned_refuse_drop(struct ddl *d, const Sherd__V1__RoleDesc *r)
     catalog_each_database(d->catalog, see_publications, &why);
     struct status *st = see_subscriptions(&why);
     st = st != NULL ? st : see_large_objects(&why);
-    st = st != NULL || why.text.len == 0
-             ? st
-             : status_detail(
-                   status_sql(CONSTRAINT, "2BP01",
-                              "role \"%s\" cannot be dropped because some objects depend on it",
-                              r->name),
-                   "%.*s", (int)why.text.len, (const char *)why.text.data);
+    if (st == NULL && why.text.len > 0) {
+        st = status_detail(
+            status_sql(CONSTRAINT, "2BP01",
+                       "role \"%s\" cannot be dropped because some objects depend on it", r->name),
+            "%.*s", (int)why.text.len, (const char *)why.text.data);
+        if (has_temporary) {
+            st = status_hint(st,
+                             "Temporary objects stay until their session ends, or until its node "
+                             "returns if that is down. DROP OWNED BY %s in their database drops "
+                             "them, with all else that the role owns there.",
+                             quoted(d, r->name));
+        }
+    }
     buf_deinit(&why.text);
     return st;
 }

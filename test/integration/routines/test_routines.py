@@ -124,6 +124,13 @@ def temporary_functions(c):
     query(conn, "CREATE TEMP TABLE scratch ()")
     expect("42883", lambda: query(conn, "SELECT pg_temp.mine('calm')"))
     query(conn, function("pg_temp.mine(mood) RETURNS int", "SELECT 2"))
+    query(conn, "CREATE ROLE guest; ALTER TABLE scratch OWNER TO guest")
+    try:
+        query(other, "DROP ROLE guest")
+        check("dropped", "refused", "the owner of a temporary table")
+    except psycopg2.errors.DependentObjectsStillExist as error:
+        check("DROP OWNED BY" in error.diag.message_hint, True, "the hint")
+    query(other, "DROP OWNED BY guest; DROP ROLE guest")
     conn.close()
 
     def type_is_dropped():
