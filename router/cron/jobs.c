@@ -10,7 +10,6 @@
 #include "metadata/cluster_time.h"
 #include "metadata/site_status.h"
 #include "session/internal.h"
-#include "session/job_roles.h"
 #include "sql/datetime.h"
 
 #include <xxhash.h>
@@ -181,8 +180,19 @@ static bool is_chosen(const struct catalog *c, uint32_t database_id)
            role_is_super(catalog_role_by_id(c, OWNER_OF(c, db)));
 }
 
-/* This waits until the jobs can run, because a copy is often renamed before that, and a branch should not
- * differ from its parent. The lock lets only one router do it. */
+/* The move waits until the jobs can run, because a copy is often renamed before that, and a branch should not
+ * differ from its parent. */
+static bool must_move_jobs(const struct catalog *c)
+{
+    const Sherd__V1__TableDesc *t = cron_job_table(c);
+    bool is_copy = false;
+    for (size_t i = 0; t != NULL && i < t->n_options; i++) {
+        is_copy |= slice_has_prefix(slice_str(t->options[i]), slice_str(CRON_COPIED_FROM "="));
+    }
+    return is_copy && !cron_is_paused(c, t->database_id) && is_chosen(c, t->database_id);
+}
+
+/* The lock lets only one router do it. */
 static struct status *move_jobs_to_copy(struct fiber *f, const struct catalog *c,
                                         struct internal *own)
 {
@@ -191,14 +201,7 @@ static struct status *move_jobs_to_copy(struct fiber *f, const struct catalog *c
         "WHERE '" CRON_COPIED_FROM "=' || database IN "
         "(SELECT unnest(reloptions) FROM pg_class WHERE oid = 'cron.job'::regclass); "
         "ALTER TABLE cron.job RESET (" CRON_COPIED_FROM "); COMMIT";
-    const Sherd__V1__TableDesc *t = cron_job_table(c);
-    bool may_move = !cron_is_paused(c, t->database_id) && is_chosen(c, t->database_id);
-    for (size_t i = 0; i < t->n_options && may_move; i++) {
-        if (slice_has_prefix(slice_str(t->options[i]), slice_str(CRON_COPIED_FROM "="))) {
-            return internal_script(f, own, move);
-        }
-    }
-    return NULL;
+    return must_move_jobs(c) ? internal_script(f, own, move) : NULL;
 }
 
 static struct status *read_jobs(struct fiber *f, const struct catalog *c, struct internal *own,
@@ -316,31 +319,13 @@ static struct slice with_guard(struct router *r, struct arena *a, struct slice s
                : stamp;
 }
 
-/* Earlier releases let a name pass on while a job of it was active. Only the records tell which role such a
- * job means, so the jobs of all other tables are deactivated, once. `was` is the stamp of the records. */
-static struct status *deactivate_unguarded(struct fiber *f, struct router *r,
-                                           const struct catalog *c, struct slice was)
+/* The table from which the records with this stamp were made, or 0. */
+static uint32_t recorded_table_id(const struct catalog *c, struct arena *a, struct slice stamp)
 {
-    if (was.len == 0 || slice_has_prefix(was, slice_str(GUARDED)) ||
-        !version_has(meta_version(r->meta), FEATURE_ROLE_IDS)) {
-        return NULL;
+    if (slice_eq(stamp, slice_str(CRON_UNFINISHED))) {
+        return cron_job_table(c) != NULL ? cron_job_table(c)->id : 0;
     }
-    SCOPED_ARENA(a);
-    const Sherd__V1__TableDesc *recorded =
-        slice_eq(was, slice_str(CRON_UNFINISHED))
-            ? cron_job_table(c)
-            : catalog_table_by_id(c,
-                                  (uint32_t)strtoul(arena_strndup(a, was.data, was.len), NULL, 10));
-    struct database_list all = databases_of(c, a);
-    for (int i = 0; i < all.n; i++) {
-        const Sherd__V1__TableDesc *t = cron_job_table_in(c, all.v[i]);
-        if (t != NULL && (recorded == NULL || t->id != recorded->id)) {
-            TRY(job_roles_deactivate_all(f, r, c, t,
-                                         "the job was deactivated by the upgrade, because the name "
-                                         "of its role may have passed to another role"));
-        }
-    }
-    return NULL;
+    return (uint32_t)strtoul(arena_strndup(a, stamp.data, stamp.len), NULL, 10);
 }
 
 struct status *jobs_synchronize(struct fiber *f, struct router *r)
@@ -354,12 +339,16 @@ struct status *jobs_synchronize(struct fiber *f, struct router *r)
     struct slice stamp = with_guard(r, a, source_stamp(r, c, &change));
     uint64_t revision = 0;
     (void)meta_get(r->meta, key, &was, &revision);
-    if (slice_eq(was, stamp) && !has_unreadable_record(r, a)) {
+    if (was.len > 0 && !slice_has_prefix(was, slice_str(GUARDED))) {
+        was = arena_copy(a, was);
+        TRY(old_copies_settle(f, r, c, recorded_table_id(c, a, was)));
+    }
+    /* A node of the previous release makes the records without moving the jobs. */
+    if (slice_eq(was, stamp) && !has_unreadable_record(r, a) && !must_move_jobs(c)) {
         return NULL;
     }
     bool is_first = was.len == 0;
     change_compare(&change, key, revision);
-    TRY(deactivate_unguarded(f, r, c, was));
     struct cron_records wanted = {0};
     if (t != NULL) {
         struct internal *own = NULL;
