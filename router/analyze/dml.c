@@ -10,6 +10,7 @@
 #include "analyze/expr/collate.h"
 #include "analyze/expr/parameters.h"
 #include "analyze/expr/record.h"
+#include "analyze/expr/role_constant.h"
 #include "analyze/expr/row_address.h"
 #include "analyze/routine/triggers.h"
 #include "analyze/routine/variable.h"
@@ -145,6 +146,7 @@ struct status *column_default(struct analyzer *z, const Sherd__V1__TableDesc *t,
         own.literals = NULL;
         own.trace = NULL;
         TRY(inspect_in_session_formats(z->f, &own, t, given, z->a, &e));
+        TRY(role_constant_refuse(z->env, e, col->type));
         e->location = -1;
     } else if (col->identity != 0 && col->sequence_id != 0) {
         struct expr *seq = expr_const(z->a, TYPE_REGCLASS, datum_int((int64_t)col->sequence_id));

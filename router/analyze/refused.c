@@ -4,6 +4,7 @@
 #include "analyze/execute_right.h"
 #include "analyze/expr/comparable.h"
 #include "analyze/expr/domain.h"
+#include "analyze/expr/role_constant.h"
 #include "analyze/expr/row_address.h"
 #include "analyze/routine/triggers.h"
 #include "base/stack.h"
@@ -13,6 +14,7 @@
 #include "jobs/retry.h"
 #include "rights.h"
 #include "sql/text/regex_rules.h"
+#include "uses.h"
 #include "view.h"
 
 #define INVALID_PATTERN "2201B"
@@ -128,9 +130,23 @@ static struct status *verify_query(struct analyzer *z, const char *sql)
     return NULL;
 }
 
+static struct status *verify_routine(const struct plan_env *env, struct arena *a,
+                                     const struct definition *def)
+{
+    struct analyzed_definition found;
+    TRY(definition_analyze(env, a, def, &found));
+    for (int i = 0; i < found.literals.n; i++) {
+        TRY(role_literal_refuse(found.literals.v[i].type, found.literals.v[i].text));
+    }
+    return NULL;
+}
+
 struct status *definition_verify(struct fiber *f, const struct plan_env *env, struct arena *a,
                                  const struct definition *def)
 {
+    if (def->routine != NULL) {
+        return verify_routine(env, a, def);
+    }
     struct type_io io = catalog_io(env);
     struct plan_env own = *env;
     own.io = &io;
@@ -152,6 +168,7 @@ struct status *definition_verify(struct fiber *f, const struct plan_env *env, st
     struct expr *e = NULL;
     TRY(def->owner.class == OBJECT_TRIGGER ? analyze_stored_when(f, &own, t, *def->sql, a, &e)
                                            : inspect_table_expr(f, &own, t, *def->sql, a, &e));
+    TRY(role_constant_refuse(&own, e, def->type));
     return expr_verify_patterns(a, e);
 }
 

@@ -4,7 +4,8 @@
 
 #include "catalog/definition.h"
 
-/* Returns the error that a use of the definition gets. It calls no function of a user. */
+/* Returns the error that a use of the definition gets. It calls no function of a user. In a routine, it finds
+ * only constants of the type regrole. */
 struct status *definition_verify(struct fiber *f, const struct plan_env *env, struct arena *a,
                                  const struct definition *def) STATUS_MUST_CHECK;
 /* 2201B if e has a constant regular expression that is invalid. Analysis does not compile those. */

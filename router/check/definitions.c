@@ -1,5 +1,5 @@
-/* sherd_refused_definitions(): the stored definitions of the user's tables, views and domains that this
- * release refuses. It reads only the catalog. */
+/* sherd_refused_definitions(): the stored definitions of the user's tables, views, domains and routines
+ * that this release refuses. It reads only the catalog. */
 #include "check.h"
 
 #include "analyze/refused.h"
@@ -21,7 +21,7 @@ struct survey {
     struct fiber *f;
     struct exec *x;
     struct system_rows *out;
-    struct object_ref last; /* An index has several texts, but gets one row. */
+    struct object_ref last; /* An index or a routine has several texts, but gets one row. */
     struct status *st;
 };
 
@@ -97,9 +97,18 @@ static const char *domain_remedy(const struct exec *x, const struct definition *
                         quote_name(x->arena, name));
 }
 
+static const char *routine_remedy(const struct exec *x, const Sherd__V1__RoutineDesc *r)
+{
+    return arena_printf(x->arena, "CREATE OR REPLACE %s %s ...;",
+                        r->kind == SHERD__V1__ROUTINE_KIND__ROUTINE_PROCEDURE ? "PROCEDURE"
+                                                                              : "FUNCTION",
+                        full_name(x, r->schema_id, r->name));
+}
+
 static bool is_reported(const struct survey *s, struct object_ref o)
 {
-    return o.class == OBJECT_INDEX && o.class == s->last.class && o.part == s->last.part;
+    return (o.class == OBJECT_INDEX || o.class == OBJECT_ROUTINE) && o.class == s->last.class &&
+           o.id == s->last.id && o.part == s->last.part;
 }
 
 /* Takes the result of verifying the definition. */
@@ -111,7 +120,9 @@ static struct status *report(struct survey *s, const struct definition *def, str
     }
     const char *error = arena_strdup(x->arena, st->message);
     status_free(st);
-    const char *remedy = def->table != NULL ? table_remedy(x, def) : domain_remedy(x, def);
+    const char *remedy = def->routine != NULL ? routine_remedy(x, def->routine)
+                         : def->table != NULL ? table_remedy(x, def)
+                                              : domain_remedy(x, def);
     if (remedy != NULL) {
         struct object_ref object = def->owner;
         object.class = object.class == OBJECT_RULE ? OBJECT_RELATION : object.class;
@@ -193,8 +204,10 @@ static bool see_member(void *ctx, struct slice key, const void *descriptor)
     const struct plan_env *env = &s->x->env;
     const ProtobufCMessage *m = descriptor;
     (void)key;
-    if (m->descriptor == &sherd__v1__type_desc__descriptor &&
-        is_owner(env, OWNER_OF(env->catalog, (const Sherd__V1__TypeDesc *)descriptor))) {
+    if ((m->descriptor == &sherd__v1__type_desc__descriptor &&
+         is_owner(env, OWNER_OF(env->catalog, (const Sherd__V1__TypeDesc *)descriptor))) ||
+        (m->descriptor == &sherd__v1__routine_desc__descriptor &&
+         is_owner(env, OWNER_OF(env->catalog, (const Sherd__V1__RoutineDesc *)descriptor)))) {
         s->st = definitions_each(m, see_definition, s);
     }
     return s->st == NULL;

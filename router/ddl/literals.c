@@ -1,6 +1,7 @@
 /* See literals.h. */
 #include "literals.h"
 
+#include "analyze/expr/role_constant.h"
 #include "analyze/expr/row_address.h"
 #include "analyze/routine/triggers.h"
 #include "catalog/search_objects.h"
@@ -360,12 +361,11 @@ struct status *literal_fixed(void *ctx, const struct literal *x, const char **ou
     if (type_names_object(x->type)) {
         return literal_bound(d, x, out);
     }
-    if (x->type == TYPE_REGROLE) { /* It would mean each later role of that name. */
-        return fixing->origin == TEXT_OF_CATALOG
-                   ? NULL
-                   : status_hint(status_new(UNSUPPORTED,
-                                            "constant of the type regrole cannot be used here"),
-                                 "To look the name up at each use, write 'name'::text::regrole.");
+    if (x->type == TYPE_REGROLE) { /* As in PostgreSQL, a number is refused too. */
+        return fixing->origin == TEXT_OF_CATALOG ? NULL : role_constant_error(x->type);
+    }
+    if (type_element(x->type) == TYPE_REGROLE) {
+        return fixing->origin == TEXT_OF_CATALOG ? NULL : role_literal_refuse(x->type, x->text);
     }
     if (x->type != TYPE_INTERVAL) {
         TRY(read_literal(d, fixing->origin, x, &v));

@@ -76,6 +76,11 @@ static void put_operand(struct text *x, size_t column, const struct bound_value 
     const struct type_info *info = type_is_user(type) ? NULL : type_find(type);
     if (info != NULL && type_element(type) == 0 && strncmp(info->name, "reg", 3) == 0) {
         buf_printf(&x->b, "'%u'::pg_catalog.%s", (uint32_t)v->d.i, info->name);
+    } else if (type_element(type) == TYPE_REGROLE) { /* analyze/expr/role_constant.h */
+        const struct type_io *io = x->io;
+        x->io = NULL;
+        put_value(x, column, v);
+        x->io = io;
     } else {
         put_value(x, column, v);
     }

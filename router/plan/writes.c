@@ -11,6 +11,7 @@
 #include "analyze/analyze.h"
 #include "analyze/execute_right.h"
 #include "analyze/expr/domain.h"
+#include "analyze/expr/role_constant.h"
 #include "analyze/expr/row_collation.h"
 #include "analyze/index_value.h"
 #include "analyze/partition_tree.h"
@@ -334,6 +335,7 @@ struct status *table_write_make(struct fiber *f, const struct plan_env *env, str
             struct expr *e;
             TRY(blame_column(derived_expr(f, env, a, t, d, c->generated_sql, 0, &e), t,
                              c->ordinal));
+            TRY(blame_column(role_constant_refuse(env, e, c->type), t, c->ordinal));
             struct type_io io = catalog_io(env);
             const struct type_io *stored = stored_literal_io(env, a, &io, c->type);
             TRY(keeps_inputs(d, t, e) ? expr_cast(a, stored, e, c->type, c->typmod, CAST_ASSIGNMENT, &e)

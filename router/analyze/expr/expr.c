@@ -8,6 +8,7 @@
  */
 #include "analyze/analyze.h"
 #include "analyze/execute_right.h"
+#include "analyze/expr/role_constant.h"
 #include "analyze/parse/new_words.h"
 #include "analyze/parse/trace.h"
 #include "analyze/rights.h"
@@ -151,6 +152,9 @@ struct status *coerce(struct analyzer *z, struct expr *e, type_oid to, int32_t t
     }
     if (z->env->literals != NULL && z->view_depth == 0) {
         literal_note(z->env->literals, e, to);
+    }
+    if (is_stored_text(z->env)) {
+        TRY(role_constant_refuse(z->env, e, to));
     }
     if (to == TYPE_REGCLASS && e->kind == EXPR_CONST && e->type == TYPE_UNKNOWN &&
         !e->value.is_null) {

@@ -103,8 +103,9 @@ void literal_add(struct literals *l, struct literal x)
 void literal_note(struct literals *l, const struct expr *e, type_oid to)
 {
     if (e->kind != EXPR_CONST || e->type != TYPE_UNKNOWN || e->value.is_null ||
-        !(type_is_user(to) || type_names_object(to) || to == TYPE_REGROLE || to == TYPE_INTERVAL ||
-          to == TYPE_INTERVAL_ARRAY || (type_input_reads(to) & IO_NOW) != 0) ||
+        !(type_is_user(to) || type_names_object(to) || to == TYPE_REGROLE ||
+          type_element(to) == TYPE_REGROLE || to == TYPE_INTERVAL || to == TYPE_INTERVAL_ARRAY ||
+          (type_input_reads(to) & IO_NOW) != 0) ||
         e->location < 0) {
         return;
     }

@@ -47,7 +47,9 @@ static void look_up(struct ddl *d, struct catalog *c, const Sherd__V1__TableDesc
     x.env.io = &io;
     x.env.catalog = c;
     x.env.avoids_inlining = true;
-    if (status_consume(analyze_table_pattern(d->f, &x.env, t, sql, a, &e)) || x.has_missing) {
+    struct plan_env as_job = x.env; /* A session would be refused the names of roles. */
+    as_job.session = NULL;
+    if (status_consume(analyze_table_pattern(d->f, &as_job, t, sql, a, &e)) || x.has_missing) {
         buf_clear(out_ids);
     }
 }

@@ -4,6 +4,7 @@
  * left to constraint_from_def().
  */
 #include "analyze/execute_right.h"
+#include "analyze/expr/role_constant.h"
 #include "analyze/session_formats.h"
 #include "constraints.h"
 #include "ddl/ddl.h"
@@ -413,6 +414,7 @@ static struct status *assignable(struct ddl *d, const Sherd__V1__ColumnDesc *c, 
                        type_shown(d->a, d->x->env.io, e->type, -1)),
             "You will need to rewrite or cast the expression.");
     }
+    TRY(role_constant_refuse(&d->x->env, e, c->type));
     struct type_io io =
         column_is_generated(c) ? catalog_io(&d->x->env) : session_formats_io(&d->x->env);
     TRY(execute_cast(&d->x->env, d->a, stored_literal_io(&d->x->env, d->a, &io, c->type), e,

@@ -93,18 +93,72 @@ def expect_doubt(conn, restore):
 
 
 def pass_name_of_dormant_job(c):
-    """The previous release leaves the job in the branch active, for the new role of its name."""
+    """The previous release leaves the jobs in the copies active, for the new role of their name."""
     conn = c.connect(1)
     query(conn, "CREATE DATABASE timed")
     with contextlib.closing(c.connect(1, database="timed")) as timed:
         query(timed, """CREATE EXTENSION pg_cron; CREATE USER ann;
             SELECT cron.schedule_in_database(u, '0 0 30 2 *', 'SELECT', 'timed', u) FROM unnest('{ann,sherd}'::text[]) u""")
     query(conn, "CREATE DATABASE dormant TEMPLATE timed")
+    query(conn, f"BACKUP DATABASE timed TO 'file://{c.dir}/timed'")
+    query(conn, f"RESTORE DATABASE timed AS restored FROM 'file://{c.dir}/timed'")
     query(conn, "ALTER ROLE ann RENAME TO anna; CREATE USER ann")
 
 
-def expect_only_job_in_force(c):
+def expect_only_job_in_force(c, *copies):
     active = "SELECT username FROM cron.job WHERE active"
-    dormant = c.connect(1, database="dormant")
-    await_that(lambda: not query(dormant, active), "the jobs of the branch are deactivated")
-    expect(query(c.connect(1, database="timed"), active) == [("sherd",)], "the jobs in force have changed")
+    for name in copies:
+        with contextlib.closing(c.connect(1, database=name)) as copy:
+            await_that(lambda: not query(copy, active), f"the jobs of {name} are deactivated")
+    with contextlib.closing(c.connect(1, database="timed")) as timed:
+        await_that(lambda: query(timed, active) == [("sherd",)], "only the job of the renamed role is deactivated")
+
+
+def expect_jobs_run_in(c, *copies):
+    for name in copies:
+        copy = c.connect(1, database=name)
+        query(copy, f"ALTER SYSTEM SET cron.database_name = {name}")
+        query(copy, "SELECT cron.alter_job(jobid, '1 second', active => true) FROM cron.job WHERE username = 'sherd'")
+        ran = "SELECT DISTINCT database FROM cron.job_run_details WHERE status = 'succeeded'"
+        await_that(lambda: query(copy, ran), f"the job of {name} runs")
+        expect(query(copy, ran) == [(name,)], f"the job of {name} has run in {query(copy, ran)}")
+
+
+# A definition that the previous release accepts, a use of it, and how `sherd upgrade status` names it.
+ROLE_CONSTANTS = [
+    ("CREATE VIEW v AS SELECT 'ann'::regrole AS r; CREATE VIEW above AS TABLE v", "TABLE above", "view public.v"),
+    ("CREATE VIEW many AS SELECT '{ann}'::regrole[] AS r", "TABLE many", "view public.many"),
+    ("CREATE TABLE d (n int, r regrole DEFAULT 'ann')", "INSERT INTO d VALUES (1)", "column r of table public.d"),
+    ("CREATE TABLE c (r regrole CHECK (r = 'ann'::regrole))", "INSERT INTO c VALUES (NULL)", "c_r_check"),
+    ("CREATE TABLE g (n int, r regrole GENERATED ALWAYS AS ('ann') STORED)", "INSERT INTO g VALUES (1)", "column r of table public.g"),
+    ("CREATE TABLE i AS SELECT '{ann}'::regrole[] AS r; CREATE INDEX part ON i (r) WHERE r = '{ann}'",
+     "INSERT INTO i TABLE i", "index public.part"),
+    ("CREATE TABLE p (); GRANT ALL ON p TO ann; ALTER TABLE p ENABLE ROW LEVEL SECURITY; "
+     "CREATE POLICY mine ON p USING (pg_has_role('ann'::regrole, 'USAGE'))", "SET LOCAL ROLE ann; TABLE p", "policy mine"),
+    ("CREATE DOMAIN who regrole DEFAULT 'ann'", "ALTER TABLE c ADD w who", "type public.who"),
+    ("CREATE FUNCTION body() RETURNS oid RETURN 'ann'::regrole", "SELECT body()", "function public.body()"),
+    ("CREATE FUNCTION given(r regrole = 'ann') RETURNS oid RETURN r", "SELECT given()", "function public.given(regrole)")]
+
+
+def expect_role_constants_refused(c, conn, status):
+    def expect_refused(sql):
+        try:
+            query(conn, sql)
+            expect(False, f"{sql} has looked the name up")
+        except psycopg2.errors.FeatureNotSupported as error:
+            expect("::text::regrole" in str(error), error)
+
+    for _, use, name in ROLE_CONSTANTS:
+        expect(name in status, f"{name} is not listed: {status}")
+        expect_refused(use)
+    expect_refused("CREATE VIEW new AS SELECT '{ann}'::regrole[]")
+    expect_refused("ALTER ROLE ann RENAME TO anna; CREATE ROLE ann")  # It would have to rebuild the index.
+    shown, = query(conn, "SELECT pg_get_viewdef('v'), pg_get_functiondef('body'::regproc), pg_get_indexdef('part'::regclass)")
+    expect(all("ann" in x for x in shown), shown)
+    query(conn, f"BACKUP DATABASE sherd TO 'file://{c.dir}/roles'")
+    query(conn, f"RESTORE DATABASE sherd AS roles FROM 'file://{c.dir}/roles'")
+    for db in conn, c.connect(1, database="roles"):
+        expect(query(db, "SELECT r::text FROM i WHERE r = '{ann}'") == [("{ann}",)], "the table cannot be read")
+    query(conn, """CREATE OR REPLACE VIEW v AS SELECT 'ann'::text::regrole AS r; TABLE above; DROP INDEX part; INSERT INTO i TABLE i;
+        ALTER TABLE d ALTER r SET DEFAULT 'ann'::text::regrole; INSERT INTO d VALUES (1);
+        CREATE OR REPLACE FUNCTION body() RETURNS oid RETURN 'ann'::text::regrole; SELECT body()""")

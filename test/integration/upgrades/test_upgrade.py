@@ -163,6 +163,10 @@ def roles_between_releases(old):
         for step, (node, binary) in enumerate(((1, SHERDD), (2, SHERDD), (1, old), (1, SHERDD), (3, SHERDD))):
             restart(c, node, binary)
             conns = [c.connect_retry(n) for n in (1, 2, 3)]
+            if step == 1:  # Node 3 is old.
+                stored_roles.expect_only_job_in_force(c, "dormant", "restored")
+                query(conns[2], "CREATE DATABASE later TEMPLATE timed")
+                stored_roles.expect_only_job_in_force(c, "later")
             for maker, renamer in (0, 2), (2, 0):
                 name = f"made{step}{maker}"
                 query(conns[maker], stored_roles.OBJECTS.format(o=name))
@@ -197,6 +201,7 @@ def roles_between_releases(old):
         expect_conflict(late)
         stored_roles.expect_all_have(conns, "early", boss)
         stored_roles.expect_doubt(conns[0], f"RESTORE TABLE moved AS back FROM 'file://{c.dir}/moved'")
+        stored_roles.expect_jobs_run_in(c, "dormant", "restored", "later")
 
 
 def expect_key_change_refused(conn):
@@ -339,6 +344,14 @@ def index_that_calls_geos(old):
         expect(query(c.connect(1), "SELECT * FROM sherd_check('places')") == [], "the index is right")
 
 
+def role_constants(old):
+    os.environ["SHERDD"] = old
+    with Cluster(1) as c:
+        query(c.connect(1), "CREATE ROLE ann; " + "; ".join(sql for sql, _, _ in stored_roles.ROLE_CONSTANTS))
+        restart(c, 1, SHERDD)
+        stored_roles.expect_role_constants_refused(c, c.connect_retry(1), upgrade(c, 1, "status")[1])
+
+
 def key_that_ignores_its_collation(old):
     """Its rows can be read and restored, and writes fail by name until the column has another type."""
     os.environ["SHERDD"] = old
@@ -369,6 +382,7 @@ if __name__ == "__main__":
         sys.exit(SKIPPED)
     CASES = [("forth, back and finished", lambda: forth_back_and_finished(OLD)),
              ("roles between releases", lambda: roles_between_releases(OLD)),
+             ("constants of regrole", lambda: role_constants(OLD)),
              ("stores beyond memory", lambda: stores_beyond_memory(OLD)),
              ("loads under an old scheduler", lambda: loads_between_releases(OLD, False)),
              ("loads under a new scheduler", lambda: loads_between_releases(OLD, True)),

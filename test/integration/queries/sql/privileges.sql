@@ -299,5 +299,10 @@ DO $$ BEGIN ALTER TABLE acc_constants ADD CHECK (r <> 'pg_monitor'::regrole); EX
 DO $$ BEGIN CREATE POLICY named ON acc_constants USING (pg_has_role('pg_monitor'::regrole, 'USAGE')); EXCEPTION WHEN feature_not_supported THEN RAISE '%', SQLERRM; END $$
 DO $$ BEGIN CREATE FUNCTION acc_named() RETURNS oid RETURN 'pg_monitor'::regrole; EXCEPTION WHEN feature_not_supported THEN RAISE '%', SQLERRM; END $$
 CREATE TABLE acc_copied AS SELECT 'pg_monitor'::regrole
+ALTER TABLE acc_copied ALTER regrole TYPE oid USING 'pg_monitor'::regrole
 ALTER TABLE acc_constants ALTER r SET DEFAULT 'pg_monitor'::text::regrole
-DROP TABLE acc_constants, acc_copied
+CREATE TABLE acc_parts (r regrole, a regrole[] DEFAULT '{}') PARTITION BY RANGE (r, a)
+CREATE TABLE acc_part PARTITION OF acc_parts FOR VALUES FROM ('pg_monitor', '{pg_monitor,NULL}') TO (MAXVALUE, MAXVALUE)
+INSERT INTO acc_part VALUES ('pg_monitor', '{pg_monitor,NULL}')
+INSERT INTO acc_part VALUES ('pg_monitor')
+DROP TABLE acc_constants, acc_copied, acc_parts
