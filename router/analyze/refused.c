@@ -136,7 +136,7 @@ static struct status *verify_routine(const struct plan_env *env, struct arena *a
     struct analyzed_definition found;
     TRY(definition_analyze(env, a, def, &found));
     for (int i = 0; i < found.literals.n; i++) {
-        TRY(role_literal_refuse(found.literals.v[i].type, found.literals.v[i].text));
+        TRY(role_literal_refuse(env->catalog, found.literals.v[i].type, found.literals.v[i].text));
     }
     return NULL;
 }

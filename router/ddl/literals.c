@@ -364,8 +364,11 @@ struct status *literal_fixed(void *ctx, const struct literal *x, const char **ou
     if (x->type == TYPE_REGROLE) { /* As in PostgreSQL, a number is refused too. */
         return fixing->origin == TEXT_OF_CATALOG ? NULL : role_constant_error(x->type);
     }
+    if (fixing->origin != TEXT_OF_CATALOG) {
+        TRY(role_literal_refuse(d->x->env.catalog, x->type, x->text));
+    }
     if (type_element(x->type) == TYPE_REGROLE) {
-        return fixing->origin == TEXT_OF_CATALOG ? NULL : role_literal_refuse(x->type, x->text);
+        return NULL;
     }
     if (x->type != TYPE_INTERVAL) {
         TRY(read_literal(d, fixing->origin, x, &v));

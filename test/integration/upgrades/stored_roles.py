@@ -128,6 +128,7 @@ def expect_jobs_run_in(c, *copies):
 ROLE_CONSTANTS = [
     ("CREATE VIEW v AS SELECT 'ann'::regrole AS r; CREATE VIEW above AS TABLE v", "TABLE above", "view public.v"),
     ("CREATE VIEW many AS SELECT '{ann}'::regrole[] AS r", "TABLE many", "view public.many"),
+    ("CREATE TYPE duty AS (n int, r regrole); CREATE VIEW duties AS SELECT '(1,ann)'::duty", "TABLE duties", "view public.duties"),
     ("CREATE TABLE d (n int, r regrole DEFAULT 'ann')", "INSERT INTO d VALUES (1)", "column r of table public.d"),
     ("CREATE TABLE c (r regrole CHECK (r = 'ann'::regrole))", "INSERT INTO c VALUES (NULL)", "c_r_check"),
     ("CREATE TABLE g (n int, r regrole GENERATED ALWAYS AS ('ann') STORED)", "INSERT INTO g VALUES (1)", "column r of table public.g"),
@@ -152,6 +153,7 @@ def expect_role_constants_refused(c, conn, status):
         expect(name in status, f"{name} is not listed: {status}")
         expect_refused(use)
     expect_refused("CREATE VIEW new AS SELECT '{ann}'::regrole[]")
+    expect_refused("ALTER TABLE d ADD duties duty[] DEFAULT '{\"(1,ann)\"}'")
     expect_refused("ALTER ROLE ann RENAME TO anna; CREATE ROLE ann")  # It would have to rebuild the index.
     shown, = query(conn, "SELECT pg_get_viewdef('v'), pg_get_functiondef('body'::regproc), pg_get_indexdef('part'::regclass)")
     expect(all("ann" in x for x in shown), shown)
