@@ -124,7 +124,7 @@ static bool is_implied(const Sherd__V1__ColumnDesc *c, const struct row_column *
 
 /* The defaults of columns that were added later stay unstored, so that no row grows. */
 static struct slice encode(struct arena *a, const Sherd__V1__TableDesc *t,
-                           const struct row_column *layout, const struct datum *row)
+                           const struct row_column *layout, const struct datum *row, uint64_t seed)
 {
     SCOPED_BUF(encoded);
     int n = (int)t->n_columns;
@@ -132,6 +132,7 @@ static struct slice encode(struct arena *a, const Sherd__V1__TableDesc *t,
         n--;
     }
     row_encode(&encoded, layout, n, row);
+    row_put_stamp(&encoded, seed);
     return arena_copy(a, buf_slice(&encoded));
 }
 
@@ -143,10 +144,11 @@ static struct status *write_batch(const struct round *x, struct txn *txn, const 
     struct row_copy *rows = rows_of_batch(a, fr, b, t->n_columns);
     struct txn_write *ops = ARENA_ARRAY(a, struct txn_write, b->nrows + 1);
     struct txn_write_result result;
+    uint64_t seed = loop_random(fiber_loop(x->removal->d->f));
     for (int r = 0; r < b->nrows; r++) {
         ops[r] = (struct txn_write){.kind = SHERD__V1__OP_KIND__OP_PUT,
                                     .key = rows[r].key,
-                                    .value = encode(a, t, fr->row_columns, rows[r].values),
+                                    .value = encode(a, t, fr->row_columns, rows[r].values, seed),
                                     .lock = fr->lock};
     }
     TRY(txn_write(x->removal->d->f, txn, a, ops, b->nrows, t->id, t->version, false, &result));

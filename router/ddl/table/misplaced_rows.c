@@ -116,6 +116,7 @@ static struct status *move_batch(struct mover *x, const struct fragment *fr, con
     uint32_t hidden = t->indexes[0]->columns[0]->ordinal;
     uint32_t key = x->is->t->indexes[0]->columns[0]->ordinal;
     const struct row_copy *rows = rows_of_batch(a, fr, b, t->n_columns);
+    uint64_t seed = loop_random(fiber_loop(x->d->f));
     for (int r = 0; r < b->nrows; r++) {
         const struct datum *values = rows[r].values;
         if (values[key].is_null) {
@@ -124,6 +125,7 @@ static struct status *move_batch(struct mover *x, const struct fragment *fr, con
         if (values[key].i != values[hidden].i) {
             buf_clear(&stored);
             row_encode(&stored, x->was->layout, (int)t->n_columns, values);
+            row_put_stamp(&stored, seed);
             TRY(move_row(x, buf_slice(&stored)));
             TRY(tell_cursors(x, values));
         }

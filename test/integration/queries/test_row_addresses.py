@@ -363,7 +363,9 @@ def equal_values(c):
         query(conn, sql)
     for new_type in "int8", "int4", "int8":
         query(conn, f"ALTER TABLE same ALTER n TYPE {new_type} USING n + 0; {note}")
-    count = 3 * len(writes) + 3
+        for sql in "ALTER TABLE same ADD gone int", "UPDATE same SET gone = 1", "ALTER TABLE same DROP gone", "VACUUM FULL same", note:
+            query(conn, sql)
+    count = 3 * len(writes) + 6
     same(query(conn, "SELECT count(*), count(DISTINCT c), count(DISTINCT x::text) FROM seen"), [(count,) * 3])
 
     other = c.connect()
