@@ -7,7 +7,7 @@
 #include "catalog/names.h"
 #include "catalog/row_ttl.h"
 #include "cron/cron.h"
-#include "ddl/cron_keys.h"
+#include "ddl/cron_options.h"
 
 #include <strings.h>
 
@@ -113,34 +113,27 @@ static bool has_pg_cron(const struct planning *p, const struct object *db)
     return false;
 }
 
-static void add_option(struct arena *a, Sherd__V1__TableDesc *t, char *option)
-{
-    char **options = ARENA_ARRAY(a, char *, t->n_options + 1);
-    size_t count = 0;
-    for (size_t i = 0; i < t->n_options; i++) {
-        if (strcmp(t->options[i], option) != 0) {
-            options[count++] = t->options[i];
-        }
-    }
-    options[count++] = option;
-    t->options = options;
-    t->n_options = count;
-}
-
 void schedules_note_original(struct planning *p)
 {
     EACH_OBJECT(o, p)
     {
-        if (p->wish->level != LEVEL_DATABASE || !o->is_taken || o->kind != KIND_TABLE ||
+        if (p->wish->level == LEVEL_TABLE || !o->is_taken || o->kind != KIND_TABLE ||
             strcmp(o->name, "job") != 0) {
             continue;
         }
         const struct object *schema = object_with(p, o->schema_id);
         const struct object *db = object_with(p, o->database_id);
-        if (schema != NULL && strcmp(schema->name, "cron") == 0 && db != NULL &&
-            strcmp(db->name, db->database->name) != 0 && has_pg_cron(p, db)) {
-            add_option(p->d->a, object_table(o),
-                       arena_printf(p->d->a, CRON_COPIED_FROM "=%s", db->name));
+        if (schema == NULL || strcmp(schema->name, "cron") != 0 || db == NULL ||
+            !has_pg_cron(p, db)) {
+            continue;
+        }
+        Sherd__V1__TableDesc *t = object_table(o);
+        bool is_copy = strcmp(db->name, db->database->name) != 0;
+        if (is_copy) {
+            cron_note_original(p->d->a, t, db->name);
+        }
+        if (is_copy || cron_is_settled(t, db->id)) {
+            cron_note_settled(p->d->a, t, db->database->id);
         }
     }
 }

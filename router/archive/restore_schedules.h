@@ -11,7 +11,8 @@
  * calls for it. The objects must have their new ids. */
 struct status *schedules_pause(struct planning *p) STATUS_MUST_CHECK;
 
-/* Notes in the cron.job of a database that gets another name which name it had (CRON_COPIED_FROM). */
+/* Notes in the cron.job of a database that gets another name which name it had, and keeps a settled table
+ * settled under its new id (ddl/cron_options.h). */
 void schedules_note_original(struct planning *p);
 
 /* Adds "name=value" to the settings that a restored database, given by its new id, will have. */

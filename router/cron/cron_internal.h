@@ -47,10 +47,8 @@ struct status *ttl_run(struct fiber *f, struct cron_run *run) STATUS_MUST_CHECK;
 
 /* ---- old_copies.c ---- */
 
-/* Makes the copies of cron.job from earlier releases safe to put in force. The records were made from the table
- * `recorded_id`, or from none if that is 0. CONFLICT: it has to be called again with a newer catalog. */
-struct status *old_copies_settle(struct fiber *f, struct router *r, const struct catalog *c,
-                                 uint32_t recorded_id) STATUS_MUST_CHECK;
+/* Makes the copies of cron.job from earlier releases safe to put in force. CONFLICT: it has to be called again. */
+struct status *old_copies_settle(struct fiber *f, struct router *r) STATUS_MUST_CHECK;
 
 /* ---- expiry.c ---- */
 

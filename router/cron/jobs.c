@@ -7,6 +7,7 @@
 #include "catalog/extensions/cron_pattern.h"
 #include "catalog/objects.h"
 #include "ddl/cron_log.h"
+#include "ddl/cron_options.h"
 #include "metadata/cluster_time.h"
 #include "metadata/site_status.h"
 #include "session/internal.h"
@@ -15,7 +16,6 @@
 #include <xxhash.h>
 
 #include <inttypes.h>
-#include <stdlib.h>
 
 #define CLOSING_MS 1000 /* for the last row of a run while the node stops */
 #define MESSAGE_CHARS 4000
@@ -309,40 +309,18 @@ static struct status *end_runs_of_other_site(struct fiber *f, struct router *r,
         a, &none);
 }
 
-/* The stamp begins with this once all nodes keep the rules of session/job_roles.h. */
-#define GUARDED "guarded "
-
-static struct slice with_guard(struct router *r, struct arena *a, struct slice stamp)
-{
-    return stamp.len > 0 && version_has(meta_version(r->meta), FEATURE_ROLE_IDS)
-               ? arena_concat(a, slice_str(GUARDED), stamp)
-               : stamp;
-}
-
-/* The table from which the records with this stamp were made, or 0. */
-static uint32_t recorded_table_id(const struct catalog *c, struct arena *a, struct slice stamp)
-{
-    if (slice_eq(stamp, slice_str(CRON_UNFINISHED))) {
-        return cron_job_table(c) != NULL ? cron_job_table(c)->id : 0;
-    }
-    return (uint32_t)strtoul(arena_strndup(a, stamp.data, stamp.len), NULL, 10);
-}
-
 struct status *jobs_synchronize(struct fiber *f, struct router *r)
 {
+    TRY(old_copies_settle(f, r));
     SCOPED_ARENA(a);
     SCOPED_CATALOG(c, r);
     struct change change;
     change_init(&change, a);
     const Sherd__V1__TableDesc *t = cron_job_table(c);
     struct slice key = slice_str(CRON_KEY_SYNCED), was = slice_str("");
-    struct slice stamp = with_guard(r, a, source_stamp(r, c, &change));
+    struct slice stamp = source_stamp(r, c, &change);
     uint64_t revision = 0;
     (void)meta_get(r->meta, key, &was, &revision);
-    if (was.len > 0 && !slice_has_prefix(was, slice_str(GUARDED))) {
-        was = arena_copy(a, was);
-        TRY(old_copies_settle(f, r, c, recorded_table_id(c, a, was)));
-    }
     /* A node of the previous release makes the records without moving the jobs. */
     if (slice_eq(was, stamp) && !has_unreadable_record(r, a) && !must_move_jobs(c)) {
         return NULL;
@@ -364,7 +342,7 @@ struct status *jobs_synchronize(struct fiber *f, struct router *r)
         change_delete(&change, key);
         change_delete(&change, slice_str(CRON_KEY_CHANGED));
     } else {
-        change_put(&change, key, is_whole ? stamp : with_guard(r, a, slice_str(CRON_UNFINISHED)));
+        change_put(&change, key, is_whole ? stamp : slice_str(CRON_UNFINISHED));
     }
     return meta_commit(f, r->meta, &change.txn, NULL);
 }

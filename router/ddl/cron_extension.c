@@ -3,6 +3,7 @@
 
 #include "branch_life.h"
 #include "catalog/extensions/cron_members.h"
+#include "cron_options.h"
 
 #define HELPER " LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS "
 #define DEFINER " SECURITY DEFINER" HELPER
@@ -207,6 +208,18 @@ void cron_note_database_drop(struct ddl *d, uint32_t database_id)
         "WARNING");
 }
 
+static struct status *note_settled(struct ddl *d)
+{
+    uint32_t database_id = d->x->env.database_id;
+    uint32_t schema_id = catalog_schema(d->catalog, database_id, slice_str("cron"))->id;
+    Sherd__V1__TableDesc t = *catalog_table(d->catalog, schema_id, slice_str("job"));
+    struct slice key = key_id4(d, "table/", t.id);
+    cron_note_settled(d->a, &t, database_id);
+    ddl_compare(d, key);
+    ddl_put(d, key, &t);
+    return ddl_apply(d);
+}
+
 struct status *cron_extension_create(struct ddl *d)
 {
     /* No name in the script may lead to an object of a user. */
@@ -218,5 +231,5 @@ struct status *cron_extension_create(struct ddl *d)
         st = ddl_run_text(d, script[i]);
     }
     env->search_path_count = path_count;
-    return st;
+    return st != NULL ? st : note_settled(d);
 }

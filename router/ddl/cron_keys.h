@@ -8,8 +8,4 @@
 #define CRON_UNFINISHED "unfinished" /* the value of CRON_KEY_SYNCED while records are missing */
 #define CRON_SCHEDULER "pg_cron scheduler" /* the application of the sessions that read it */
 
-/* An option of cron.job in a copy, once for each database that it descends from. The jobs that name such a
- * database are moved to the copy before they first run, and the option is removed. */
-#define CRON_COPIED_FROM "copied_from"
-
 #endif

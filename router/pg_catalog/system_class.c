@@ -1,6 +1,7 @@
 /* pg_class and what hangs on it: attributes, defaults, indexes, constraints, sequences,
  * comments, and the views over them. */
 #include "ddl/access/access.h"
+#include "ddl/cron_options.h"
 #include "ddl/ddl.h"
 #include "ddl/table/constraints.h"
 #include "metadata/cleared_field.h"
@@ -113,8 +114,10 @@ static void put_reloptions(struct row_maker *m, const Sherd__V1__TableDesc *t)
 {
     const char **v = ARENA_ARRAY(m->a, const char *, 3 + (t != NULL ? t->n_options : 0));
     int n = 0;
-    for (; t != NULL && n < (int)t->n_options; n++) {
-        v[n] = t->options[n];
+    for (size_t i = 0; t != NULL && i < t->n_options; i++) {
+        if (!slice_has_prefix(slice_str(t->options[i]), slice_str(CRON_SETTLED_IN "="))) {
+            v[n++] = t->options[i];
+        }
     }
     if (t != NULL) {
         n += put_sharding(m, t, v + n);

@@ -114,14 +114,15 @@ def expect_only_job_in_force(c, *copies):
         await_that(lambda: query(timed, active) == [("sherd",)], "only the job of the renamed role is deactivated")
 
 
-def expect_jobs_run_in(c, *copies):
-    for name in copies:
+def expect_jobs_run_in(c, **copies):
+    """Only the jobs of a branch move, since nothing records the original of a restored copy."""
+    for name, database in copies.items():
         copy = c.connect(1, database=name)
         query(copy, f"ALTER SYSTEM SET cron.database_name = {name}")
         query(copy, "SELECT cron.alter_job(jobid, '1 second', active => true) FROM cron.job WHERE username = 'sherd'")
         ran = "SELECT DISTINCT database FROM cron.job_run_details WHERE status = 'succeeded'"
         await_that(lambda: query(copy, ran), f"the job of {name} runs")
-        expect(query(copy, ran) == [(name,)], f"the job of {name} has run in {query(copy, ran)}")
+        expect(query(copy, ran) == [(database,)], f"the job of {name} has run in {query(copy, ran)}")
 
 
 # A definition that the previous release accepts, a use of it, and how `sherd upgrade status` names it.

@@ -21,7 +21,7 @@ from cluster import Cluster, query
 from release import PREVIOUS, Missing, server_of
 from server import SHERDD, await_that, expect, expect_text, run_cases
 from servers import Servers
-from upgrades import stored_roles
+from upgrades import old_jobs, stored_roles
 from writer import Writer, check_rows, make_table
 
 NEWEST = 13
@@ -201,7 +201,7 @@ def roles_between_releases(old):
         expect_conflict(late)
         stored_roles.expect_all_have(conns, "early", boss)
         stored_roles.expect_doubt(conns[0], f"RESTORE TABLE moved AS back FROM 'file://{c.dir}/moved'")
-        stored_roles.expect_jobs_run_in(c, "dormant", "restored", "later")
+        stored_roles.expect_jobs_run_in(c, dormant="dormant", restored="timed", later="later")
 
 
 def expect_key_change_refused(conn):
@@ -382,6 +382,8 @@ if __name__ == "__main__":
         sys.exit(SKIPPED)
     CASES = [("forth, back and finished", lambda: forth_back_and_finished(OLD)),
              ("roles between releases", lambda: roles_between_releases(OLD)),
+             ("jobs of a promoted standby", lambda: old_jobs.promoted_standby(OLD)),
+             ("new jobs before the finish", lambda: old_jobs.new_tables_before_the_finish(OLD)),
              ("constants of regrole", lambda: role_constants(OLD)),
              ("stores beyond memory", lambda: stores_beyond_memory(OLD)),
              ("loads under an old scheduler", lambda: loads_between_releases(OLD, False)),
