@@ -53,7 +53,7 @@ static struct status *add_row(struct functions *fs, struct expr *call, const cha
     TRY(compute(fs->z, call, name, &fs->calls, &fs->results, &row));
     (void)record_fields(fs->z, row, &fields);
     if (!fs->is_alone) { /* The columns of other calls and the ordinality follow. */
-        fields.n = row_layouts_note(fs->z, row->type, FIELDS_BY_POSITION, fields.n);
+        row_layouts_note(fs->z, row->type);
     }
     for (int i = 0; i < fields.n; i++) {
         TRY(target_add(fs->z, &fs->columns, fields.exprs[i], fields.names[i]));

@@ -98,7 +98,7 @@ static struct status *all_fields(struct analyzer *z, struct scope *sc,
                    : status_sql(INVALID, "42809", "type %s is not composite",
                                 type_text(z, e->type, -1));
     }
-    fields.n = row_layouts_note(z, e->type, FIELDS_BY_POSITION, fields.n);
+    row_layouts_note(z, e->type);
     for (int i = 0; i < fields.n; i++) {
         trace_field(z, e->type, fields.names[i]);
         TRY(target_add(z, t, fields.exprs[i], fields.names[i]));

@@ -5,6 +5,7 @@
 #include "frame.h"
 
 #include "analyze/expr/collate.h"
+#include "analyze/expr/literal_values.h"
 #include "analyze/expr/lost_domain.h"
 #include "analyze/expr/record.h"
 #include "analyze/expr/row_address.h"
@@ -200,26 +201,13 @@ static uint32_t declared_collation(const struct pl_frame *fr, struct analyzer *z
     return collation_of_domain(c, type->domain);
 }
 
-/* The binding must not outlast a change of the type, or of one inside it. */
-// NOLINTNEXTLINE(misc-no-recursion): a type cannot contain itself
-static void depend_on_fields(struct analyzer *z, type_oid type)
-{
-    const Sherd__V1__TypeDesc *row = row_type_in(z->env->catalog, type);
-    if (row != NULL) {
-        query_types(z->q, row);
-    }
-    for (size_t i = 0; row != NULL && i < row->n_fields; i++) {
-        depend_on_fields(z, row->fields[i]->dropped ? 0 : row->fields[i]->type);
-    }
-}
-
 static struct status *input_expr(struct binder *x, struct analyzer *z, struct pl_input in,
                                  const char *name, const struct pl_type *type, int location,
                                  struct expr **out)
 {
     /* pl_input_value() clears only a whole record. A portal clears all its parameters. */
     bool is_whole_record = in.field == PL_WHOLE && x->fr->slots[in.slot].shape != NULL;
-    depend_on_fields(z, type->oid);
+    depend_on_nested_types(z, type->oid);
     x->needs_portal |= !is_whole_record && row_has_dropped_field(z->env->catalog, type->oid);
     if (x->gives_values) {
         struct datum value;

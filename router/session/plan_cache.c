@@ -161,7 +161,7 @@ static bool is_cacheable(const struct plan_env *env, struct slice sql)
 {
     return sql.len > 0 && sql.len <= TEXT_MAX && !env->avoids_plan_cache &&
            env->kept.folds == NULL && !catalog_is_overlay(catalog_revision(env->catalog)) &&
-           row_layouts_hold(literal_values_rows(env->kept.literals), env->catalog) &&
+           row_layouts_find_shifted(literal_values_rows(env->kept.literals), env->catalog) == NULL &&
            literal_values_hold(env->kept.literals, env->io);
 }
 

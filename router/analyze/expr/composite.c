@@ -71,6 +71,14 @@ static struct status *cannot_cast(struct analyzer *z, const struct expr *e, type
     return at(z, status_detail(st, "%s", detail), e->location);
 }
 
+/* In a table's definitions, its whole row is a record. Unlike in ROW(...), the fields have no text of their
+ * own (whole_row()). */
+static bool is_whole_row(const struct expr *e)
+{
+    return e->kind == EXPR_CALL && e->nargs > 1 && e->args[0]->kind == EXPR_COLUMN &&
+           e->location >= 0 && e->args[0]->location == e->location;
+}
+
 struct status *composite_coerce(struct analyzer *z, struct expr *e, type_oid to,
                                 enum cast_context cc, struct expr **out)
 {
@@ -84,7 +92,9 @@ struct status *composite_coerce(struct analyzer *z, struct expr *e, type_oid to,
     struct expr **args = ARENA_ARRAY(z->a, struct expr *, t->n_fields + 1);
     int used = 0;
     row_layouts_note_filled(z, to);
-    trace_filled(z, to);
+    if (!is_whole_row(e)) {
+        trace_filled(z, to);
+    }
     for (size_t i = 0; i < t->n_fields; i++) {
         const Sherd__V1__TypeField *f = t->fields[i];
         bool is_known = view_field(z->env->view, t, i) != NULL;
@@ -234,7 +244,6 @@ struct status *composite_assign(struct analyzer *z, struct scope *sc, const PgQu
                              name, rt->name, type_text(z, row->type, -1)),
                   rt->location);
     }
-    row_layouts_note(z, row->type, FIELDS_BY_NAME, 0);
     const Sherd__V1__TypeField *f = t->fields[i];
     struct expr **args = ARENA_ARRAY(z->a, struct expr *, 3);
     args[0] = row;

@@ -166,6 +166,9 @@ struct status *coerce(struct analyzer *z, struct expr *e, type_oid to, int32_t t
     }
     int location = e->location;
     e = cc == CAST_EXPLICIT && e->nargs > 0 ? ctid_guard_cast(z, e, to) : e;
+    if (e->kind == EXPR_CONST) {
+        depend_on_nested_types(z, to);
+    }
     const struct type_io *io = literal_io(z, to);
     bool is_literal = e->kind == EXPR_CONST && e->type == TYPE_UNKNOWN && !e->value.is_null;
     TRY(at(z,

@@ -33,7 +33,6 @@ struct literal_values *literal_values_create(struct arena *a, const struct liter
 {
     struct literal_values *v = ARENA_NEW(a, struct literal_values);
     v->earlier = v->expected = earlier != nullptr ? earlier->first : nullptr;
-    v->rows.earlier = earlier != nullptr ? earlier->rows.types : nullptr;
     return v;
 }
 
@@ -127,6 +126,35 @@ bool literal_values_late_hold(const struct literal_values *v, const struct type_
 }
 
 /* ---- analysis ---- */
+
+static bool depend_on_type(struct analyzer *z, type_oid type)
+{
+    const Sherd__V1__TypeDesc *t = type_is_user(type)
+                                       ? catalog_type_by_id(z->env->catalog, type_user_id(type))
+                                       : row_type_in(z->env->catalog, type);
+    if (t != nullptr) {
+        query_types(z->q, t);
+    }
+    return t != nullptr;
+}
+
+void depend_on_nested_types(struct analyzer *z, type_oid type)
+{
+    if (!depend_on_type(z, type)) {
+        return;
+    }
+    for (int i = 0; i < z->q->ntypes; i++) { /* The list grows meanwhile. */
+        const Sherd__V1__TypeDesc *t = z->q->types[i];
+        depend_on_type(z, t->base_type);
+        depend_on_type(z, t->below);
+        for (size_t k = 0; k < t->n_fields; k++) {
+            if (!t->fields[k]->dropped) {
+                depend_on_type(z, t->fields[k]->type);
+                depend_on_type(z, t->fields[k]->domain);
+            }
+        }
+    }
+}
 
 /* PostgreSQL reads the body of an inlined function when it plans the statement (plan/formats.h). */
 static const struct type_io *body_formats(struct analyzer *z, type_oid type,

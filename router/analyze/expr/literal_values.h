@@ -14,6 +14,9 @@
 #include "analyze/analyze.h"
 #include "row_layouts.h"
 
+/* Makes the plan depend on the type, and on every user's type that is nested in it. */
+void depend_on_nested_types(struct analyzer *z, type_oid type);
+
 /* Converts the literal `e`, which has no type yet and is not NULL. */
 struct status *literal_cast(struct analyzer *z, const struct type_io *io, struct expr *e,
                             type_oid to, int32_t typmod, enum cast_context cc,
@@ -26,7 +29,7 @@ bool literal_values_are_empty(const struct literal_values *v);
 bool literal_values_hold(const struct literal_values *v, const struct type_io *io);
 bool literal_values_late_hold(const struct literal_values *v, const struct type_io *io);
 
-/* The notes on row types, which pass from plan to plan with the values. nullptr for nullptr. */
+/* The notes on row types, which the next plan gets with the values. nullptr for nullptr. */
 struct row_layouts *literal_values_rows(const struct literal_values *v);
 
 #endif

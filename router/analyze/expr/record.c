@@ -12,7 +12,6 @@
 #include "analyze/parse/trace.h"
 #include "collate.h"
 #include "row_address.h"
-#include "row_layouts.h"
 
 enum { ALL_NULL = 12900 };
 
@@ -216,7 +215,6 @@ bool row_field_named(struct analyzer *z, struct expr *row, const char *name, str
     for (int i = 0; i < l.n; i++) {
         if (strcmp(l.names[i], name) == 0) {
             trace_field(z, row->type, name);
-            row_layouts_note(z, row->type, FIELDS_BY_NAME, l.n);
             *out = l.exprs[i];
             return true;
         }

@@ -87,7 +87,8 @@ void statistics_tell_of_drop(struct ddl *d, const struct catalog *before, uint32
         const Sherd__V1__TableDesc *t = hit_table(&all.v[i]);
         for (size_t k = 0; t != NULL && k < t->n_statistics; k++) {
             const Sherd__V1__StatisticsDesc *s = t->statistics[k];
-            if (s->schema_id == schema && is_there(before, t, s)) {
+            if (t->database_id == d->x->env.database_id && s->schema_id == schema &&
+                is_there(before, t, s)) {
                 ddl_notice(d, "drop cascades to statistics object %s.%s",
                            quote_name(d->a, schema_name(before, schema)),
                            quote_name(d->a, s->name));

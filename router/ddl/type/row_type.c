@@ -132,13 +132,13 @@ static bool casts_to_type(const struct search *s, const char *sql)
 }
 
 /* Whether it fills a value of the type by position. The literals of a composite type do not count, because
- * they follow it (type_respell()). A text that cannot be analyzed counts, unless it is the table's own. */
+ * they follow it (type_respell()). An invalid text counts as far as it can be analyzed. */
 static struct status *fills_type(const struct search *s, const struct definition *def, bool *out)
 {
     SCOPED_ARENA(a);
     struct analyzed_definition found;
     TRY(definition_analyze(&s->d->x->env, a, def, &found));
-    *out = !found.is_valid && def->owner.id != s->type->id;
+    *out = false;
     for (const struct trace_source *x = found.trace->sources; x != NULL; x = x->next) {
         *out |= x->id == s->type->id && x->is_filled;
     }
@@ -183,7 +183,7 @@ struct status *row_type_refuse_spelled(struct ddl *d, uint32_t id)
     }
     struct mentioners all = mentioners_of(d->catalog, d->a, &id, 1, true);
     for (int i = 0; i < all.n; i++) {
-        if (hit_sequence(&all.v[i]) == NULL) {
+        if (all.v[i].database_id == d->x->env.database_id && hit_sequence(&all.v[i]) == NULL) {
             TRY(definitions_each(all.v[i].desc, refuse_if_spelled, &s));
         }
     }

@@ -50,7 +50,8 @@ class Session(Wire):
 class Play:
     def __init__(self, ports, database):
         self.admin, self.app, self.other = (Session(port, database) for port in ports)
-        self.watcher = Session(ports[0], database)
+        self.port = ports[0]
+        self.watcher = Session(self.port, database)
 
     def close(self):
         for session in self.admin, self.app, self.other, self.watcher:
@@ -274,6 +275,7 @@ def a_dropped_field_decides_nothing(p):
     for fills in ("FUNCTION g(a s DEFAULT '(1,2)') RETURNS s RETURN a", "FUNCTION g(a s DEFAULT ROW(1, 2)) RETURNS s RETURN a",
                   "FUNCTION g(a s[] DEFAULT '[2:2]={\"(1,2)\"}') RETURNS int RETURN 1", "DOMAIN d AS s CHECK (VALUE <> ROW(1, 2))",
                   "FUNCTION h(s) RETURNS int RETURN 1; CREATE TABLE k (i int DEFAULT h('(1,2)'))",
+                  "FUNCTION h(s) RETURNS bool RETURN true; CREATE TABLE k (i int CHECK (h((i, i))))",
                   "TABLE k (v s DEFAULT (1, 2))", "TABLE k (v s[] DEFAULT '{\"(1,2)\"}')"):
         got = p.admin.ask(f"CREATE TABLE s (x int, y int); CREATE {fills}; ALTER TABLE s DROP x, ADD z int")
         expect(got == "2BP01", (fills, got))
@@ -306,27 +308,60 @@ def a_prepared_row_does_not_shift(p):
         got = [p.other.ask(run) for run in (f"EXECUTE shifted{i}", f"EXECUTE shifted{i}", f"EXPLAIN EXECUTE shifted{i}")]
         expect(got == ["0A000"] * 3, (sql, got))
     expect(len(p.other.rows("EXECUTE reads")) == 3, "a statement that fills no row goes on")
-    for step in "BEGIN", "ALTER TYPE ab ADD ATTRIBUTE z text", "PREPARE undone AS INSERT INTO k VALUES ('(A,B,C)')", "ROLLBACK":
-        p.admin.rows(step)
-    got = p.admin.ask("EXECUTE undone")
-    expect(got == "0A000", got)
-    p.admin.rows("ALTER TYPE ab RENAME ATTRIBUTE b TO old; ALTER TYPE ab RENAME ATTRIBUTE n TO b")
-    got = p.other.ask("EXECUTE reads")
-    expect(got == "0A000", got)
+    p.other.rows("PREPARE named AS SELECT b FROM k, unnest(ARRAY[v]); PREPARE star AS SELECT ROW((v).*)::text FROM k")
+    for step in "BEGIN", "ALTER TYPE ab ADD ATTRIBUTE z text", "EXECUTE star", "ROLLBACK", "EXECUTE star":
+        p.other.rows(step)
+    p.admin.rows("ALTER TYPE ab DROP ATTRIBUTE n, ADD ATTRIBUTE n text")
+    p.other.rows("EXECUTE named")
 
 
-def a_prepared_star_keeps_its_fields(p):
-    """It does so until a table that the statement names changes."""
-    p.admin.rows("""CREATE TABLE ab (a text, b text); INSERT INTO ab VALUES ('A', 'B'); CREATE TABLE t (x text, y text, z text);
-        CREATE FUNCTION inlined() RETURNS SETOF ab STABLE LANGUAGE sql AS 'TABLE ab';
-        CREATE FUNCTION f() RETURNS ab LANGUAGE plpgsql AS 'DECLARE r ab; BEGIN SELECT * INTO r FROM ab; RETURN r; END'""")
+def a_cached_literal_follows_nested_types(p):
+    p.admin.rows("""CREATE TYPE e AS ENUM ('a', 'b'); CREATE DOMAIN de AS e; CREATE TYPE c AS (x int, m e); CREATE DOMAIN dc AS c;
+        CREATE TYPE o AS (v c)""")
+    literals = ("'a'::de", "'{a}'::de[]", "'(1,a)'::c", "'(1,a)'::dc", """'("(1,a)")'::o""")
+    queries = []
+    for i, literal in enumerate(literals):
+        p.admin.rows(f"CREATE FUNCTION f{i}() RETURNS text STABLE LANGUAGE sql AS $$SELECT to_json({literal})::text$$")
+        queries += [f"SELECT to_json({literal})::text", f"SELECT f{i}()"]
+    seen = [p.admin.ask(sql) for sql in queries]
+    for change in ("ALTER TYPE e RENAME VALUE 'a' TO 'x'; ALTER TYPE e RENAME VALUE 'b' TO 'a'",
+                   "ALTER TYPE c DROP ATTRIBUTE m, ADD ATTRIBUTE n text"):
+        p.admin.rows(change)
+        seen += [p.admin.ask(sql) for sql in queries]
+    return seen
+
+
+def a_whole_row_lets_its_table_change(p):
+    p.admin.rows("""CREATE TABLE k (id int PRIMARY KEY, a int);
+        CREATE FUNCTION ok(k) RETURNS bool IMMUTABLE LANGUAGE sql AS 'SELECT $1.a > 0';
+        CREATE FUNCTION fire() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NEW; END';
+        ALTER TABLE k ADD CHECK (ok(k)), ADD CHECK (ok(k.*));
+        CREATE POLICY own ON k USING (ok(k)); CREATE TRIGGER t BEFORE INSERT ON k FOR EACH ROW WHEN (ok(NEW)) EXECUTE FUNCTION fire()""")
+    return [p.admin.ask(sql) for sql in (
+        "ALTER TABLE k ADD b int", "INSERT INTO k VALUES (1, 1, 0)", "INSERT INTO k VALUES (2, 0, 1)", "TABLE k")]
+
+
+def another_database_lets_a_table_change(p):
+    p.admin.rows("CREATE DATABASE indexed")
+    with contextlib.closing(Session(p.port, "indexed")) as other:
+        other.rows("CREATE FUNCTION f(int) RETURNS int IMMUTABLE LANGUAGE sql AS 'SELECT $1'")
+        other.rows("CREATE TABLE x (i int); CREATE INDEX ON x (f(i))")
+    p.admin.rows("CREATE TABLE k (i int); ALTER TABLE k ADD j int; ALTER TABLE k DROP i")
+
+
+def a_prepared_star_follows_its_fields(p):
+    """The changes make PostgreSQL analyze the statements again."""
+    functions = """CREATE OR REPLACE FUNCTION inlined() RETURNS SETOF ab STABLE LANGUAGE sql AS 'TABLE ab';
+        CREATE OR REPLACE FUNCTION f() RETURNS ab LANGUAGE plpgsql AS 'DECLARE r ab; BEGIN SELECT * INTO r FROM ab; RETURN r; END'"""
+    p.admin.rows(f"CREATE TABLE ab (a text, b text); INSERT INTO ab VALUES ('A', 'B'); {functions}")
+    p.admin.rows("CREATE TABLE t (x text, y text, z text)")
     queries = ("SELECT (f()).*", "SELECT * FROM f()", "SELECT * FROM inlined()", "SELECT * FROM f() WITH ORDINALITY",
                "SELECT b FROM f()", "SELECT (ab).* FROM ab", "TABLE ab")
     inserts = [f"INSERT INTO t {sql} RETURNING x, y, z" for sql in queries]
     for i, sql in enumerate(inserts):
         p.app.rows(f"PREPARE star{i} AS {sql}")
     seen = []
-    for change in "ALTER TABLE ab ADD n text; UPDATE ab SET n = 'N'", "ALTER TABLE ab DROP a; ALTER TABLE t ADD w text":
+    for change in f"ALTER TABLE ab ADD n text; UPDATE ab SET n = 'N'; {functions}", "ALTER TABLE ab DROP a; ALTER TABLE t ADD w text":
         p.admin.rows(change)
         seen += [p.app.ask(run) for i, sql in enumerate(inserts) for run in (f"EXECUTE star{i}", sql, f"EXECUTE star{i}")]
     return seen
@@ -715,13 +750,14 @@ def main():
               a_schema_change_may_follow_a_catalog_query, a_statement_keeps_its_turn, an_upsert_waits_for_its_index,
               a_schema_change_judges_the_new_schema, a_cascade_reaches_the_domain_of_another_role,
               a_stable_function_gets_a_usable_snapshot, a_batch_of_rows_can_be_cancelled,
-              a_statement_that_waited_does_not_say_that_it_skips, a_prepared_star_keeps_its_fields, a_table_is_like_a_composite_type]
+              a_statement_that_waited_does_not_say_that_it_skips, a_prepared_star_follows_its_fields, a_table_is_like_a_composite_type,
+              a_cached_literal_follows_nested_types, a_whole_row_lets_its_table_change]
     alone = [a_repeated_deadlock_is_reported, retries_share_one_lock_timeout, catalogs_keep_their_snapshot,
              other_transactions_see_fresh_catalogs, a_snapshot_refuses_what_it_would_misread, an_attached_partition_is_a_conflict,
              a_dump_refuses_a_restarted_sequence, only_lone_queries_pass_a_rewrite, a_schema_change_passes_its_own_parse,
              a_row_value_follows_its_type, a_prepared_row_does_not_shift, a_dropped_field_decides_nothing,
              overlapping_migrations_do_not_miss_each_other, a_shared_word_is_no_conflict, temporary_objects_are_no_migration,
-             a_partition_loads_beside_its_parents_keys, roles_join_one_group_at_once]
+             a_partition_loads_beside_its_parents_keys, roles_join_one_group_at_once, another_database_lets_a_table_change]
 
     def play(case, ports):
         with contextlib.closing(Wire(ports[0])) as w:
