@@ -271,15 +271,39 @@ static unsigned weak_modes_held(const struct lock_asker *asker, uint32_t table_i
     return use != NULL ? use->modes : 0;
 }
 
-/* Whether the request was made together with one that waits for a use of the asker. */
-static bool waits_for_asker(const struct queued_lock *l, struct lock_asker *asker)
+static bool has_marked(const Sherd__V1__SchemaChange *x, uint32_t table_id)
+{
+    bool has = false;
+    for (size_t i = 0; i < x->n_locks && !has; i++) {
+        has = x->locks[i]->table_id == table_id;
+    }
+    return has;
+}
+
+/* Whether the request waits for a use of the asker, or for its lock on a table that it has changed.
+ * Other locks do not count: ROLLBACK TO could release one and keep the lock that has passed. */
+static bool is_held_up(const struct lock_queue *q, const Sherd__V1__TableLock *request,
+                       const struct lock_asker *asker)
+{
+    unsigned conflicts = mode_conflicts(mode_from(request->mode));
+    bool is = (weak_modes_held(asker, request->table_id) & conflicts) != 0;
+    size_t n = 0;
+    const struct queued_lock *locks = entries_of(q, request->table_id, &n);
+    for (size_t i = 0; i < n && !is && locks[i].since < request->since; i++) {
+        is = is_own(&locks[i], asker->txn) && (mode_bit(locks[i].mode) & conflicts) != 0 &&
+             has_marked(locks[i].job->schema, request->table_id);
+    }
+    return is;
+}
+
+/* Whether the request was made together with one that waits for the asker. */
+static bool waits_for_asker(const struct lock_queue *q, const struct queued_lock *l,
+                            struct lock_asker *asker)
 {
     const Sherd__V1__SchemaChange *x = l->job->schema;
     bool waits = l->since != 0 && l->since == asker->passed;
     for (size_t i = 0; l->since != 0 && !waits && i < x->n_table_locks; i++) {
-        const Sherd__V1__TableLock *other = x->table_locks[i];
-        waits = other->since == l->since && (weak_modes_held(asker, other->table_id) &
-                                             mode_conflicts(mode_from(other->mode))) != 0;
+        waits = x->table_locks[i]->since == l->since && is_held_up(q, x->table_locks[i], asker);
     }
     asker->passed = waits ? l->since : asker->passed;
     return waits;
@@ -288,8 +312,9 @@ static bool waits_for_asker(const struct queued_lock *l, struct lock_asker *aske
 void lock_queue_add_blockers(struct router *r, struct lock_asker *asker, uint32_t table_id,
                              enum table_mode mode, struct lock_blockers *io)
 {
+    const struct lock_queue *q = current(r);
     size_t n = 0;
-    const struct queued_lock *locks = entries_of(current(r), table_id, &n);
+    const struct queued_lock *locks = entries_of(q, table_id, &n);
     unsigned held = n > 0 ? weak_modes_held(asker, table_id) : 0;
     for (size_t i = 0; i < n && locks[i].since < asker->since; i++) {
         held |= is_own(&locks[i], asker->txn) ? mode_bit(locks[i].mode) : 0;
@@ -299,7 +324,7 @@ void lock_queue_add_blockers(struct router *r, struct lock_asker *asker, uint32_
         unsigned conflicts = mode_conflicts(l->mode);
         if (l->since >= asker->since || (conflicts & mode_bit(mode)) == 0 ||
             (conflicts & held) != 0 || is_own(l, asker->txn) || l->job->id == asker->passes_job ||
-            has_blocker(io, l->job->id) || waits_for_asker(l, asker)) {
+            has_blocker(io, l->job->id) || waits_for_asker(q, l, asker)) {
             continue;
         }
         if (io->njobs == 0) {

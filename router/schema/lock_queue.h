@@ -8,7 +8,8 @@
  * A request must wait for each earlier one that it conflicts with. As in PostgreSQL there is one
  * exception: it passes a request that conflicts with a lock that its own transaction holds. That
  * request cannot have been granted, and waiting behind it would be a deadlock. Requests that one
- * statement makes together are granted together, so the transaction then passes all of them.
+ * statement makes together are granted together, so the transaction passes all of them if one waits
+ * for its use of a table, or for a table that it has changed.
  *
  * The tables that a job has changed also count as locked if it is being undone, or if it has no requests: a
  * node that was killed before cluster version 5 may have left such a job.

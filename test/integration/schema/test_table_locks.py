@@ -185,6 +185,27 @@ def two_tables(p):
     p.finish("b")
 
 
+def partition_tree(p):
+    """As in pg_restore -j: ALTER INDEX ... ATTACH PARTITION beside changes that go down from the root of the tree."""
+    p.setup("CREATE TABLE top (k int) PARTITION BY LIST (k); CREATE TABLE mid PARTITION OF top DEFAULT PARTITION BY LIST (k);"
+            "CREATE TABLE leaf PARTITION OF mid DEFAULT; CREATE INDEX mid_k ON ONLY mid (k); CREATE INDEX leaf_k ON leaf (k);"
+            "CREATE FUNCTION pass() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NEW; END'")
+    trigger = "CREATE TRIGGER x BEFORE INSERT ON top FOR EACH ROW EXECUTE FUNCTION pass()"
+    p.run("a", "BEGIN; ALTER TABLE ONLY top ALTER k SET DEFAULT 1")
+    p.sessions["b"].send("BEGIN; ALTER INDEX mid_k ATTACH PARTITION leaf_k; ROLLBACK")
+    p.sessions["b"].result(p.is_blocked)  # PostgreSQL does not lock the root, so it does not wait.
+    p.sessions["a"].send(trigger + "; COMMIT")
+    p.finish("a")
+    p.finish("b")
+    for sql in (trigger.replace(" x ", " y "), "ALTER TABLE top DISABLE TRIGGER x"):  # Each locks the whole tree.
+        p.run("a", "BEGIN; ALTER TABLE leaf ALTER k SET DEFAULT 2")
+        p.run("b", "BEGIN; " + sql)
+        p.run("a", "COMMIT")
+        p.finish("b")
+        p.locks("b")
+        p.run("b", "COMMIT")
+
+
 def concurrently(p):
     p.setup("CREATE TABLE source (id int PRIMARY KEY); INSERT INTO source VALUES (1);"
             "CREATE MATERIALIZED VIEW summary AS SELECT id FROM source; CREATE UNIQUE INDEX ON summary (id); INSERT INTO source VALUES (2);"
@@ -354,8 +375,8 @@ def dropped_schema(p):
         p.run("c", "SELECT count(*) FROM pg_class WHERE relname IN ('own', 'orphan')")
 
 
-SCENARIOS = [conflicts, statements, queue, two_tables, concurrently, cancelled_index, refresh_after_swap, old_snapshot,
-             repeatable_read, other_nodes, revoked_meanwhile, not_null_by_check, restarts, dropped_schema]
+SCENARIOS = [conflicts, statements, queue, two_tables, partition_tree, concurrently, cancelled_index, refresh_after_swap,
+             old_snapshot, repeatable_read, other_nodes, revoked_meanwhile, not_null_by_check, restarts, dropped_schema]
 
 
 def play(scenario, ports):
