@@ -42,6 +42,16 @@ static struct status *commit_triggers(struct ddl *d, Sherd__V1__TableDesc *t)
     return commit_table(d, t);
 }
 
+/* The tables with copies of the trigger get their locks together with t, in one request. */
+static struct status *touch_copies(struct ddl *d, const Sherd__V1__TableDesc *t,
+                                   const Sherd__V1__TriggerDesc *trigger)
+{
+    for (size_t i = 0; i < t->n_partitions && (trigger->flags & TRIGGER_ROW) != 0; i++) {
+        TRY(partitions_touch(d, table_now(d, t->partitions[i])));
+    }
+    return NULL;
+}
+
 /* The table may not be locked yet. */
 static struct status *copy_by_id(struct ddl *d, uint32_t id, Sherd__V1__TableDesc **out)
 {
@@ -135,6 +145,7 @@ struct status *trigger_add(struct ddl *d, uint32_t table_id, const Sherd__V1__Tr
     if (wanted->constraint_oid != 0) {
         TRY(allocate_in_schema(d, t->schema_id, TEMPORARY_PART, &trigger->constraint_oid));
     }
+    TRY(touch_copies(d, t, trigger));
     TRY(commit_triggers(d, t));
 
     if ((trigger->flags & TRIGGER_ROW) == 0) { /* It may have replaced a row trigger. */
@@ -328,6 +339,7 @@ static struct status *change_trigger(struct ddl *d, uint32_t table_id, uint32_t 
     } else {
         trigger->enabled = change->state;
     }
+    TRY(change->is_only ? NULL : touch_copies(d, t, trigger));
     TRY(commit_triggers(d, t));
     for (size_t i = 0; i < t->n_partitions && !change->is_only; i++) {
         const Sherd__V1__TriggerDesc *copy = trigger_copy_of(table_now(d, t->partitions[i]), oid);
