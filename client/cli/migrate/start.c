@@ -4,6 +4,7 @@
 #include "migrate.h"
 
 #define POLL_MS 200
+#define OTHER_SERVER "it reads another server"
 
 /* If the login rules do not admit the scratch database, it gets its final name at once. */
 static struct status *create_database(struct migration *m)
@@ -130,7 +131,7 @@ static struct status *find_login(struct migration *m, bool *out_is_connected,
     }
     TRY(sql_text(
         &m->cluster, out_error,
-        "SELECT coalesce(error, 'it reads another server') FROM sherd_subscriptions"
+        "SELECT coalesce(error, '" OTHER_SERVER "') FROM sherd_subscriptions"
         " WHERE name = '%s' AND (error_code ~ '^[02]8|57P03|42501' OR state = 'following')",
         m->name));
     TRY(sql_any(&m->source, out_is_connected,
@@ -141,15 +142,37 @@ static struct status *find_login(struct migration *m, bool *out_is_connected,
     return NULL;
 }
 
+/* A stream that stops closes its connection before it stores its error, and meanwhile seems to read
+ * another server. So that counts only if the stream has received more since it first seemed so. */
+static struct status *confirm_other_server(struct migration *m, const char **io_first_receipt,
+                                           const char **io_error)
+{
+    const char *receipt;
+    if (*io_error == NULL || strcmp(*io_error, OTHER_SERVER) != 0) {
+        *io_first_receipt = NULL;
+        return NULL;
+    }
+    TRY(sql_text(&m->cluster, &receipt,
+                 "SELECT last_msg_receipt_time FROM pg_stat_subscription WHERE subname = '%s'",
+                 m->name));
+    if (receipt == NULL || *io_first_receipt == NULL || strcmp(receipt, *io_first_receipt) == 0) {
+        *io_first_receipt = receipt;
+        *io_error = NULL;
+    }
+    return NULL;
+}
+
 /* Resumes the stream, and waits until it is connected, or *out_error says why it is not. Fails if it
  * stops. That also ends its connection, so a stop is looked for last. */
 static struct status *await_login(struct migration *m, const char **out_error)
 {
     bool is_connected = false;
+    const char *first_receipt = NULL;
     TRY(stream_resume(m, &m->source));
     do {
         TRY(interruptible_pause(POLL_MS));
         TRY(find_login(m, &is_connected, out_error));
+        TRY(confirm_other_server(m, &first_receipt, out_error));
         TRY(stream_check(m, &m->source));
     } while (!is_connected && *out_error == NULL);
     return NULL;
