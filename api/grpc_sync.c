@@ -129,6 +129,12 @@ static void restore_signals(const sigset_t *old)
 
 #define WITHOUT_SIGNALS sigset_t old_mask SCOPED(restore_signals) = block_signals()
 
+int grpc_sync_start_thread(pthread_t *out, void *(*run)(void *arg), void *arg)
+{
+    WITHOUT_SIGNALS;
+    return pthread_create(out, NULL, run, arg);
+}
+
 /* ---- pollers ---- */
 
 static gpr_timespec in_ms(uint64_t timeout_ms)
@@ -286,8 +292,7 @@ int grpc_poller_descriptor(struct grpc_poller *p)
 {
     /* It begins readable, since something may have arrived already. */
     if (p->descriptor < 0 && (p->descriptor = eventfd(1, EFD_CLOEXEC | EFD_NONBLOCK)) >= 0) {
-        WITHOUT_SIGNALS;
-        int error = pthread_create(&p->relay, NULL, relay_main, p);
+        int error = grpc_sync_start_thread(&p->relay, relay_main, p);
         if (error != 0) {
             (void)close(p->descriptor);
             p->descriptor = -1;

@@ -2,7 +2,7 @@
 
 sherd_library(client
   SOURCES sdk/call.c sdk/cluster.c sdk/connection.c sdk/error.c sdk/pool.c sdk/result.c sdk/session.c sdk/state.c
-          sdk/sql_stream.c sdk/statement.c sdk/text.c sdk/transaction.c sdk/url.c
+          sdk/keepalive.c sdk/sql_stream.c sdk/statement.c sdk/text.c sdk/transaction.c sdk/url.c
   LINK
   PRIVATE_LINK sherd::api sherd::base)
 

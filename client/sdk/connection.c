@@ -17,10 +17,16 @@ const char *sherd_version(void)
 
 struct status *connection_create(struct cluster *k, sherd_pool *pool, sherd_connection **out)
 {
+    struct grpc_poller *poller = grpc_poller_create();
+    struct status *st = keepalive_add();
+    if (st != NULL) {
+        grpc_poller_destroy(poller);
+        return st;
+    }
     sherd_connection *c = MEM_NEW(sherd_connection);
     c->cluster = k;
     c->pool = pool;
-    c->poller = grpc_poller_create();
+    c->poller = poller;
     c->address = "";
     c->may_reconnect = c->is_unused = true;
     c->transaction = SHERD_IDLE;
@@ -31,7 +37,6 @@ struct status *connection_create(struct cluster *k, sherd_pool *pool, sherd_conn
     list_head_init(&c->waiting);
     list_head_init(&c->notifications);
     state_clear(c);
-    struct status *st = NULL;
     while (!k->options.connect_later && !session_ensure(c, &st)) {
         (void)session_wait(c, -1);
     }
@@ -63,6 +68,7 @@ void connection_destroy(sherd_connection *c)
 {
     ASSERT_MSG(c->call == NULL || c->sent != NULL, "a result is still open");
     start_afresh(c);
+    keepalive_remove();
     grpc_poller_destroy(c->poller);
     while (!list_is_empty(&c->prepared)) {
         arena_destroy(LIST_ITEM(list_pop_front(&c->prepared), struct prepared, link)->arena);

@@ -154,6 +154,10 @@ void connection_destroy(sherd_connection *c);
 /* Fails in a forked child, and while a result is open. */
 struct status *connection_check_free(const sherd_connection *c) STATUS_MUST_CHECK;
 
+/* keepalive.c: counts the connections. The caller has a poller, so no usable child is forked meanwhile. */
+struct status *keepalive_add(void) STATUS_MUST_CHECK;
+void keepalive_remove(void);
+
 /* session.c. Only session_wait() blocks. */
 /* Works towards a session that can take a call. Returns false while it waits for a server. */
 bool session_ensure(sherd_connection *c, struct status **out_error);

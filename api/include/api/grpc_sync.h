@@ -17,6 +17,7 @@
 #include "base/status.h"
 #include "base/tls.h"
 
+#include <pthread.h>
 #include <stdint.h>
 
 struct grpc_poller;      /* a completion queue */
@@ -25,6 +26,8 @@ struct grpc_sync_stream; /* a running call that streams its replies */
 
 /* Whether this process was forked while gRPC was in use. It may then call nothing else here. */
 bool grpc_sync_is_forked(void);
+/* As pthread_create(), for a thread that takes none of the program's signals. */
+int grpc_sync_start_thread(pthread_t *out, void *(*run)(void *arg), void *arg);
 
 struct grpc_poller *grpc_poller_create(void);
 /* After its clients. It waits for detached streams. NULL is fine. */

@@ -4,14 +4,17 @@
 usage: test_sdk.py [--long] [CASE...]     (--long adds a session that is idle for 11 minutes, and one with a huge setting)
 """
 import ctypes as C
+import fcntl
 import os
 import re
 import select
 import signal
 import socket
+import struct
 import subprocess
 import sys
 import tempfile
+import termios
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
@@ -26,6 +29,7 @@ from operations.test_security import make_certs, revoke, sherd
 from server import Server, await_that, run_cases
 
 ROOT = Path(__file__).resolve().parents[3]
+TCPI_BYTES_RECEIVED = 128  # an offset in struct tcp_info
 
 
 def address(cluster, node=1):
@@ -266,6 +270,25 @@ def threads_share_a_pool(cluster):
     with ThreadPoolExecutor(8) as threads:
         assert len(set(threads.map(use, range(100)))) <= 3
     sdk.pool_destroy(pool)
+
+
+def idle_connections_are_read(cluster: Cluster) -> None:
+    """Otherwise keepalive would end their sessions. Notifications stand in for its rare pings. By itself, gRPC reads one socket in 5 s."""
+    def bytes_read() -> list[int]:
+        counts = []
+        for path in filter(Path.is_socket, list(Path("/proc/self/fd").iterdir())):
+            with suppress(OSError), socket.socket(fileno=os.dup(int(path.name))) as s:  # It may have been closed.
+                if s.family != socket.AF_UNIX and s.getpeername()[1] == port:
+                    received, = struct.unpack_from("Q", s.getsockopt(socket.IPPROTO_TCP, socket.TCP_INFO, 256), TCPI_BYTES_RECEIVED)
+                    counts.append(received - struct.unpack("i", fcntl.ioctl(s, termios.FIONREAD, bytes(4)))[0])
+        return counts
+    port = int(address(cluster).rsplit(":", 1)[1])
+    with ExitStack() as stack:
+        for _ in range(24):
+            stack.enter_context(connect(cluster)).rows("LISTEN idle")
+        before = max(bytes_read())
+        query(cluster.connect(), f"NOTIFY idle, '{'x' * 7900}'")
+        await_that(lambda: sum(count > before + 6000 for count in bytes_read()) == 24, "all sockets are read", 60)
 
 
 def forks(cluster):
@@ -596,7 +619,7 @@ def main():
              a_set_outlasts_a_changed_default, a_new_session_that_differs_is_reported, a_statement_keeps_its_meaning_or_fails,
              what_is_not_restored_is_reported, a_lost_currval_is_reported_when_it_is_missed, another_role_with_the_same_name_is_refused,
              calls_without_a_report, a_call_that_breaks_after_its_first_statement, threads_share_a_pool, forks, credentials_are_renewed,
-             a_role_that_cannot_be_restored, *[a_live_session_does_not_expire] * ("--long" in sys.argv),
+             idle_connections_are_read, a_role_that_cannot_be_restored, *[a_live_session_does_not_expire] * ("--long" in sys.argv),
              only_committed_temporary_tables_are_missed, a_drained_node_is_left_unless_state_would_be_lost,
              a_listener_with_a_lock_misses_nothing_after_its_error, a_listener_fails_over_to_a_discovered_node]
     names = [word for word in sys.argv[1:] if word != "--long"]
