@@ -2,7 +2,7 @@
 
 sherd_library(client
   SOURCES sdk/call.c sdk/cluster.c sdk/connection.c sdk/error.c sdk/pool.c sdk/result.c sdk/session.c sdk/state.c
-          sdk/keepalive.c sdk/sql_stream.c sdk/statement.c sdk/text.c sdk/transaction.c sdk/url.c
+          sdk/keepalive.c sdk/split.c sdk/sql_stream.c sdk/statement.c sdk/text.c sdk/transaction.c sdk/url.c
   LINK
   PRIVATE_LINK sherd::api sherd::base)
 
@@ -34,7 +34,7 @@ add_custom_target(sherd_static ALL DEPENDS ${CMAKE_BINARY_DIR}/lib/libsherd.a)
 # The command line.
 sherd_executable(sherd
   SOURCES cli/sql_buffer.c cli/sql_complete.c cli/sql_connect.c cli/sql_output.c cli/sql_variables.c
-          cli/main.c cli/sql.c cli/sql_commands.c cli/sql_copy.c cli/split.c cli/table.c cli/password.c cli/status.c
+          cli/main.c cli/sql.c cli/sql_commands.c cli/sql_copy.c cli/table.c cli/password.c cli/status.c
           cli/check_replicas.c cli/cert.c cli/check.c cli/audit.c cli/local/local.c cli/login.c
           cli/admin/clock.c cli/admin/node.c cli/admin/shard.c cli/admin/rescue.c cli/backup.c cli/standby.c cli/admin/upgrade.c
   LINK sherd::client sherd::archive sherd::api sherd::base PkgConfig::EDIT)

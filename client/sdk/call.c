@@ -17,8 +17,9 @@
  * 2. An error of the transport means an unknown outcome, unless the request cannot have committed.
  * 3. The server keeps a statement's timeout. The deadline is only for a server that does not answer.
  * 4. A statement that has succeeded without a report leaves the state unknown.
- * 5. A pipeline goes on after an error only if the session has reported it and lives. Otherwise the
- *    next call could run outside its transaction, or commit one that lacks a statement.
+ * 5. After an error, a pipeline goes on only at a sherd_sync(), and only if the session has reported
+ *    the error and lives. Otherwise the next call could run outside its transaction, or commit one
+ *    that lacks a statement. The server skips the calls that were sent ahead, and begin_next() the rest.
  * 6. A call that has failed leaves no transaction that can commit.
  */
 #include "internal.h"
@@ -76,7 +77,7 @@ void call_resume(struct call *k)
 
 static void end(struct call *k, struct status *st);
 
-static void begin_next(sherd_connection *c, bool is_stopped)
+static void begin_next(sherd_connection *c, enum call_outcome last)
 {
     struct list *first = list_pop_front(list_is_empty(&c->ahead) ? &c->waiting : &c->ahead);
     if (first == NULL) {
@@ -91,12 +92,16 @@ static void begin_next(sherd_connection *c, bool is_stopped)
                              "Its statements may or may not have taken effect."));
     } else if (k->stage == CALL_RUNNING) {
         set_deadline(k, patience_ms(k));
-    } else if (is_stopped) {
+    } else if (last == CALL_BROKE) {
         if (c->transaction == SHERD_IN_TRANSACTION) { /* A second attempt would continue it. */
             session_drop(c, false);
         }
         end(k, status_sql(UNAVAILABLE, "08006",
                           "the call has no effect, because an earlier one of its pipeline failed"));
+    } else if (last == CALL_FAILED && k->follows) {
+        k->has_report = true; /* The last one is still true. */
+        end(k, status_sql(INVALID, "25P02",
+                          "the call was skipped, because an earlier one of its pipeline failed"));
     }
     grpc_poller_wake(c->poller); /* for sherd_poll() */
 }
@@ -123,7 +128,7 @@ void call_deinit(struct call *k)
     if (c->call == k) {
         c->call = NULL;
         c->sent = NULL;
-        begin_next(c, k->stops_pipeline);
+        begin_next(c, k->outcome);
     }
     if (!list_is_empty(&c->notifications) || c->state->listens) {
         grpc_poller_wake(c->poller); /* for sherd_next_notification() */
@@ -190,19 +195,12 @@ static void take_state(sherd_connection *c, const Sherd__V1__ExecuteReply *m)
     }
 }
 
-static bool is_control(const char *tag)
-{
-    return strcmp(tag, "BEGIN") == 0 || strcmp(tag, "START TRANSACTION") == 0 ||
-           strcmp(tag, "COMMIT") == 0 || strcmp(tag, "ROLLBACK") == 0;
-}
-
 static void take_reply(struct call *k, Sherd__V1__ExecuteReply *m)
 {
     sherd_connection *c = k->connection;
     k->has_replies = true;
     k->has_committed |= strcmp(m->tag, "COMMIT") == 0;
     k->has_changed_state |= m->done && !m->keeps_state;
-    c->commits += m->done && c->transaction == SHERD_IDLE && !is_control(m->tag);
     c->is_unused = false;
     take_state(c, m);
     if (strcmp(m->tag, "DISCARD ALL") == 0 || strcmp(m->tag, "DEALLOCATE ALL") == 0) {
@@ -245,11 +243,12 @@ static void end(struct call *k, struct status *st)
         session_drop(c, c->session.is_unwell);
     }
     bool is_unknown = status_is(k->error, STATUS_UNKNOWN_OUTCOME);
-    c->commits += k->has_committed || is_unknown;
-    c->has_committed = k->was_idle ? c->has_committed : k->has_committed || is_unknown;
+    c->has_committed |= k->has_committed;
     c->is_lost |= is_unknown && k->begins && k->is_pipelined && c->session.node == NULL;
     c->is_in_doubt = c->is_lost && (c->is_in_doubt || is_unknown);
-    k->stops_pipeline = k->error != NULL && (!k->has_report || c->session.node == NULL);
+    if (k->error != NULL) {
+        k->outcome = k->has_report && c->session.node != NULL ? CALL_FAILED : CALL_BROKE;
+    }
 }
 
 static void send(struct call *k, enum call_stage stage, const char *method, const void *request)

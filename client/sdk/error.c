@@ -128,3 +128,10 @@ struct status *error_if_forked(void)
         status_sql(INVALID, "55000", "libsherd was in use when this process was forked"),
         "Fork before the first connection, or call exec() in the child.");
 }
+
+struct status *error_of_failed_body(void)
+{
+    return status_hint(
+        status_sql(INVALID, "2D000", "the body of sherd_run() may not end its transaction"),
+        "Return NULL from the body to commit, or an error to roll back.");
+}

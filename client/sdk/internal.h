@@ -94,6 +94,7 @@ struct session {
     bool is_over;                    /* It has ended, and is to be dropped. */
     bool has_changes; /* A commit would change its state, or has done so without a report yet. */
     bool is_unwell;                  /* Its node says that it does not serve. */
+    bool skips;                      /* Its node knows skip_after_error. */
 };
 
 struct prepared {
@@ -108,6 +109,12 @@ struct notification {
     struct list link;
     struct sherd_notification shown;
     char texts[];
+};
+
+enum body { /* of sherd_run() */
+    BODY_NONE,
+    BODY_RUNS,
+    BODY_FAILED, /* It has rolled back, or has tried to end its transaction otherwise. */
 };
 
 struct sherd_connection {
@@ -131,8 +138,8 @@ struct sherd_connection {
     enum sherd_transaction transaction;
     bool is_lost; /* The session went with an open transaction, which the program has not ended. */
     bool is_in_doubt; /* And that transaction may have committed. */
-    uint64_t commits; /* It grows with whatever has committed, or may have. */
-    bool has_committed; /* The last call that began in a transaction has, or may have. */
+    enum body body;
+    bool has_committed; /* A COMMIT has succeeded since the last body began. */
     struct arena *state_arena;
     Sherd__V1__SessionState *state;
     Sherd__V1__SessionLocks locks;
@@ -145,6 +152,7 @@ struct sherd_connection {
     struct call *call;                 /* of the result that is not freed yet, or NULL */
     sherd_result *sent;                /* that result, until sherd_poll() hands it out */
     struct list ahead, waiting;        /* the pipeline's later calls: those sent, then the others */
+    bool is_synced;                    /* sherd_sync() has come since the last sherd_send(). */
 };
 
 /* connection.c */
@@ -188,6 +196,12 @@ struct status *state_take_prepared(struct prepared *p, const Sherd__V1__PrepareS
 
 enum call_stage { CALL_CONNECTING, CALL_PREPARING, CALL_RUNNING, CALL_ASKING, CALL_HEARING, CALL_ENDED };
 
+enum call_outcome { /* what the end of a call means for the rest of its pipeline */
+    CALL_SUCCEEDED,
+    CALL_FAILED, /* The calls up to the next sherd_sync() are skipped. */
+    CALL_BROKE,  /* The server has not reported the error, or the session is gone. No call runs. */
+};
+
 struct call {
     struct list link; /* in the connection's pipeline */
     sherd_connection *connection;
@@ -201,13 +215,15 @@ struct call {
     bool begins;        /* Its first statement is a BEGIN. */
     bool only_controls; /* It is one statement that begins or ends a transaction. */
     bool is_pipelined;  /* It is of sherd_send(). */
+    bool follows;       /* another call of its pipeline, with no sherd_sync() between them */
+    bool ends_body;     /* It would end the transaction of sherd_run(). */
     bool may_deallocate; /* prepared statements; known only if is_pipelined */
 
     enum call_stage stage;
     struct grpc_sync_stream *stream; /* NULL while it runs on the session's stream */
     uint64_t deadline_ms;            /* for the server's answer; or 0 */
     bool has_resumed; /* That has been moved, since the program had been elsewhere. */
-    bool stops_pipeline;
+    enum call_outcome outcome;
     bool is_failing; /* While asking: its request is meant to fail the transaction. */
     void *answer; /* while preparing or asking: the last message */
     bool was_idle, is_repeated, has_replies, has_report, has_committed;
@@ -284,6 +300,8 @@ struct status *result_skip_all(sherd_result *r) STATUS_MUST_CHECK;
 struct status *run_simple(sherd_connection *c, const char *sql, char *out_tag) STATUS_MUST_CHECK;
 
 /* text.c. These ignore the case of ASCII letters, in any locale. */
+bool text_is_letter(char c); /* of ASCII, or an underscore */
+bool text_is_space(char c);
 bool text_starts_with(const char *text, const char *start);
 /* Both also look inside strings and comments, so they may say yes wrongly. */
 bool text_has_word(const char *sql, const char *word);
@@ -292,5 +310,6 @@ bool text_has_several(const char *sql); /* statements */
 /* error.c */
 void error_notify(const sherd_connection *c, struct status *notice, const char *severity); /* takes it */
 struct status *error_if_forked(void) STATUS_MUST_CHECK;
+struct status *error_of_failed_body(void) STATUS_MUST_CHECK;
 
 #endif

@@ -138,6 +138,7 @@ void sherd_pool_release(sherd_pool *p, sherd_connection *c)
         return;
     }
     ASSERT_MSG(c->pool == p, "the connection is not of this pool");
+    c->body = BODY_NONE; /* An exception of C++ may have left it. */
     const sherd_error *refused = sherd_reset(c);
     ASSERT_MSG(refused == NULL, "%s", sherd_error_message(refused));
     c->may_reconnect = true;

@@ -280,6 +280,7 @@ static struct status *take_opened(sherd_connection *c, const Sherd__V1__OpenSess
     }
     cluster_discover(c->cluster, s->node, m->nodes, m->n_nodes, m->lead);
     (void)snprintf(s->version, sizeof(s->version), "%s", m->server_version);
+    s->skips = m->skips;
     s->stream.is_wanted = !c->cluster->options.no_stream;
     c->dial->state = m->state;
     return NULL;

@@ -58,6 +58,9 @@ static struct call *next_to_send(const sherd_connection *c)
         return NULL;
     }
     struct call *k = LIST_ITEM(c->waiting.next, struct call, link);
+    if (k->follows && !s->skips) { /* This server would run it after an error. */
+        return NULL;
+    }
     for (size_t i = 0; i < k->needed_count; i++) {
         if (k->needed[i]->epoch != c->epoch) {
             return NULL;
@@ -83,6 +86,7 @@ static bool send_from(sherd_connection *c, struct call *k)
         bytes += size;
         s->sent_bytes += size + FRAME_BYTES;
         k->request.known_state = s->unanswered++ == 0 ? c->state->version : 0;
+        k->request.skip_after_error = k->follows && k != c->call;
         k->stage = CALL_RUNNING;
         s->is_barred = k->may_deallocate;
         requests[m.n_requests++] = &k->request;

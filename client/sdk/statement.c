@@ -2,6 +2,7 @@
 #include "internal.h"
 
 #include "base/scoped.h"
+#include "client/split.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -135,6 +136,99 @@ sherd_error *sherd_describe(sherd_connection *c, const char *sql, sherd_result *
     return to_error(st);
 }
 
+/* ---- what a statement does to its transaction ---- */
+
+/* Also skips comments. It stops before one that does not end. */
+static const char *skip_space(const char *sql)
+{
+    const char *at = sql;
+    for (int depth = 0; *at != '\0'; sql = depth == 0 ? at : sql) {
+        if (strncmp(at, "/*", 2) == 0) {
+            depth++;
+            at += 2;
+        } else if (depth > 0 && strncmp(at, "*/", 2) == 0) {
+            depth--;
+            at += 2;
+        } else if (depth > 0 || text_is_space(*at)) {
+            at++;
+        } else if (strncmp(at, "--", 2) == 0) {
+            at += strcspn(at, "\r\n");
+        } else {
+            break;
+        }
+    }
+    return sql;
+}
+
+static bool skip_word(const char **sql, const char *word)
+{
+    *sql = skip_space(*sql);
+    bool is_there = text_starts_with(*sql, word);
+    *sql += is_there ? strlen(word) : 0;
+    return is_there;
+}
+
+static bool is_rollback(const char *sql)
+{
+    if (sql == NULL || !(skip_word(&sql, "ROLLBACK") || skip_word(&sql, "ABORT"))) {
+        return false;
+    }
+    (void)(skip_word(&sql, "WORK") || skip_word(&sql, "TRANSACTION"));
+    while (skip_word(&sql, ";")) {
+    }
+    return sql[0] == '\0';
+}
+
+static bool begins_transaction(const char *sql)
+{
+    return sql != NULL && (skip_word(&sql, "BEGIN") ||
+                           (skip_word(&sql, "START") && skip_word(&sql, "TRANSACTION")));
+}
+
+static bool begins_or_ends_transaction(const char *sql)
+{
+    return begins_transaction(sql) || skip_word(&sql, "COMMIT") || skip_word(&sql, "END") ||
+           skip_word(&sql, "ROLLBACK") || skip_word(&sql, "ABORT");
+}
+
+static bool ends_transaction(const char *sql)
+{
+    if (!skip_word(&sql, "ROLLBACK")) {
+        return skip_word(&sql, "COMMIT") || skip_word(&sql, "END") || skip_word(&sql, "ABORT");
+    }
+    (void)(skip_word(&sql, "WORK") || skip_word(&sql, "TRANSACTION"));
+    return !skip_word(&sql, "TO");
+}
+
+static bool any_ends_transaction(const char *sql)
+{
+    const char *end = sql + strlen(sql);
+    while (!ends_transaction(sql)) {
+        struct splitter splitter = {0};
+        do {
+            size_t length = split_statement(&splitter, sql, (size_t)(end - sql));
+            if (length == 0) {
+                return false;
+            }
+            sql += length;
+        } while (sql[-1] != ';');
+    }
+    return true;
+}
+
+/* Only sherd_run() commits the work of its body, so that it commits all or nothing. The body may roll
+ * back before it returns an error. */
+static struct status *check_body(sherd_connection *c, const struct call *k)
+{
+    if (c->body == BODY_NONE) {
+        return NULL;
+    }
+    if (k->ends_body || (c->transaction == SHERD_IDLE && !c->is_lost)) {
+        c->body = BODY_FAILED;
+    }
+    return c->body == BODY_FAILED && !k->rolls_back ? error_of_failed_body() : NULL;
+}
+
 /* ---- requests ---- */
 
 static struct status *check_param_count(int count)
@@ -197,6 +291,7 @@ static struct status *add_statement(struct call *k, const struct sherd_statement
         k->may_end_transaction |= (k->has_several && k->may_roll_back) ||
                                   text_has_word(k->text, "commit") || text_has_word(k->text, "end");
     }
+    k->ends_body |= k->connection->body != BODY_NONE && any_ends_transaction(k->text);
     k->may_deallocate |= k->is_pipelined && (text_has_word(k->text, "discard") ||
                                              text_has_word(k->text, "deallocate"));
     return fill_params(b, s, k->arena);
@@ -231,53 +326,6 @@ static struct status *fill_request(struct call *k, const struct sherd_statement 
     return NULL;
 }
 
-/* Also skips comments. It stops before a nested one. */
-static const char *skip_space(const char *sql)
-{
-    for (;;) {
-        sql += strspn(sql, " \t\r\n");
-        const char *end = strncmp(sql, "/*", 2) == 0 ? strstr(sql + 2, "*/") : NULL;
-        if (strncmp(sql, "--", 2) == 0) {
-            sql += strcspn(sql, "\r\n");
-        } else if (end != NULL && memmem(sql + 2, (size_t)(end - sql - 1), "/*", 2) == NULL) {
-            sql = end + 2;
-        } else {
-            return sql;
-        }
-    }
-}
-
-static bool skip_word(const char **sql, const char *word)
-{
-    *sql = skip_space(*sql);
-    bool is_there = text_starts_with(*sql, word);
-    *sql += is_there ? strlen(word) : 0;
-    return is_there;
-}
-
-static bool is_rollback(const char *sql)
-{
-    if (sql == NULL || !(skip_word(&sql, "ROLLBACK") || skip_word(&sql, "ABORT"))) {
-        return false;
-    }
-    (void)(skip_word(&sql, "WORK") || skip_word(&sql, "TRANSACTION"));
-    while (skip_word(&sql, ";")) {
-    }
-    return sql[0] == '\0';
-}
-
-static bool begins_transaction(const char *sql)
-{
-    return sql != NULL && (skip_word(&sql, "BEGIN") ||
-                           (skip_word(&sql, "START") && skip_word(&sql, "TRANSACTION")));
-}
-
-static bool begins_or_ends_transaction(const char *sql)
-{
-    return begins_transaction(sql) || skip_word(&sql, "COMMIT") || skip_word(&sql, "END") ||
-           skip_word(&sql, "ROLLBACK") || skip_word(&sql, "ABORT");
-}
-
 static struct status *start(sherd_connection *c, const struct sherd_statement *array, int count,
                             bool is_pipelined, sherd_result **out)
 {
@@ -290,8 +338,10 @@ static struct status *start(sherd_connection *c, const struct sherd_statement *a
     TRY(rolls_back ? NULL : refuse_if_lost(c));
     sherd_result *r = result_create(c);
     r->call.is_pipelined = is_pipelined;
+    r->call.follows = may_follow && !c->is_synced;
     r->call.rolls_back = rolls_back;
     struct status *st = fill_request(&r->call, array, (size_t)count);
+    st = st == NULL ? check_body(c, &r->call) : st;
     if (st != NULL) {
         result_destroy(r);
         return st;
@@ -371,6 +421,7 @@ sherd_error *sherd_send(sherd_connection *c, const struct sherd_statement *state
     if (st != NULL) {
         return to_error(st);
     }
+    c->is_synced = false;
     if (c->call == &r->call) {
         c->sent = r;
         if (!call_step(c->call) || c->call->stage != CALL_ENDED) {
@@ -383,6 +434,11 @@ sherd_error *sherd_send(sherd_connection *c, const struct sherd_statement *state
     }
     grpc_poller_wake(c->poller);
     return NULL;
+}
+
+void sherd_sync(sherd_connection *c)
+{
+    c->is_synced = true;
 }
 
 sherd_error *sherd_poll(sherd_connection *c, sherd_result **out_result)

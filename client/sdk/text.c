@@ -10,9 +10,14 @@ static int lower(char c)
     return c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c;
 }
 
-static bool is_letter(char c)
+bool text_is_letter(char c)
 {
     return (lower(c) >= 'a' && lower(c) <= 'z') || c == '_';
+}
+
+bool text_is_space(char c)
+{
+    return c == ' ' || (c >= '\t' && c <= '\r');
 }
 
 bool text_starts_with(const char *text, const char *start)
@@ -34,7 +39,7 @@ static const char *text_find(const char *text, const char *part)
 bool text_has_word(const char *sql, const char *word)
 {
     for (const char *at = text_find(sql, word); at != NULL; at = text_find(at + 1, word)) {
-        if ((at == sql || !is_letter(at[-1])) && !is_letter(at[strlen(word)])) {
+        if ((at == sql || !text_is_letter(at[-1])) && !text_is_letter(at[strlen(word)])) {
             return true;
         }
     }

@@ -147,33 +147,34 @@ static bool is_worth_retry(const sherd_error *e)
     return kind == SHERD_ERROR_RETRY || kind == SHERD_ERROR_UNAVAILABLE;
 }
 
-static sherd_error *run_once(sherd_connection *c, const char *modes,
+/* Returns NULL only if the transaction is still there to be committed. */
+static sherd_error *run_body(sherd_connection *c,
                              sherd_error *(*body)(sherd_connection *c, void *ctx), void *ctx)
 {
-    sherd_error *e = sherd_begin(c, modes);
-    uint64_t commits = c->commits;
+    c->body = BODY_RUNS;
     c->has_committed = false;
-    if (e == NULL) {
-        e = body(c, ctx);
-    }
+    sherd_error *e = body(c, ctx);
     while (c->sent != NULL && !grpc_sync_is_forked()) { /* what the body has left of a pipeline */
         sherd_error *later = sherd_receive(c, NULL);
         sherd_error_free(e != NULL ? later : NULL);
         e = e != NULL ? e : later;
     }
-    if (e == NULL && c->transaction == SHERD_IDLE && !c->is_lost && c->call == NULL &&
-        !c->has_committed) {
-        e = to_error(
-            status_hint(status_sql(INVALID, "2D000", "the body has rolled the transaction back"),
-                        "To roll back, return an error from the body."));
-    } else if (e == NULL) {
-        e = sherd_commit(c);
-    } else if (commits != c->commits && is_worth_retry(e)) {
-        struct status *st = status_hint(
-            to_status(e), "The body may have committed by itself, so look before repeating it.");
-        st->code = STATUS_UNKNOWN_OUTCOME;
-        e = to_error(st);
+    bool has_failed = c->body == BODY_FAILED || (c->transaction == SHERD_IDLE && !c->is_lost);
+    c->body = BODY_NONE;
+    if (c->has_committed) { /* The splitter has missed it, as after AS case in BEGIN ATOMIC. */
+        sherd_error_free(e);
+        return to_error(status_sql(UNKNOWN_OUTCOME, "2D000",
+                                   "the body of sherd_run() has committed a part of its work"));
     }
+    return e == NULL && has_failed ? to_error(error_of_failed_body()) : e;
+}
+
+static sherd_error *run_once(sherd_connection *c, const char *modes,
+                             sherd_error *(*body)(sherd_connection *c, void *ctx), void *ctx)
+{
+    sherd_error *e = sherd_begin(c, modes);
+    e = e == NULL ? run_body(c, body, ctx) : e;
+    e = e == NULL ? sherd_commit(c) : e;
     if (c->call != NULL && c->transaction != SHERD_IDLE && !grpc_sync_is_forked()) {
         call_abandon(c->call); /* The body's result keeps a ROLLBACK from being sent. */
     }
@@ -186,7 +187,7 @@ static sherd_error *run_once(sherd_connection *c, const char *modes,
 sherd_error *sherd_run(sherd_connection *c, const char *modes, int attempts_max,
                        sherd_error *(*body)(sherd_connection *c, void *ctx), void *ctx)
 {
-    if (c->transaction != SHERD_IDLE || c->is_lost) {
+    if (c->transaction != SHERD_IDLE || c->is_lost || c->body != BODY_NONE) {
         return to_error(status_sql(INVALID, "25001", "there is already a transaction in progress"));
     }
     if (c->call != NULL) { /* It is not the body's, so no attempt may take its result. */

@@ -370,7 +370,7 @@ struct status *grpc_session_open(struct fiber *f, struct router *router, void *c
     reply->state = client_state_of(r->session, c->context->arena, 0);
     reply->nodes = list_nodes(router, r->session, c->context->arena, &reply->n_nodes, &reply->lead);
     reply->cluster_id = site_cluster_id(router);
-    reply->streams = true;
+    reply->streams = reply->skips = true;
     c->reply = reply;
     return NULL;
 }
@@ -558,7 +558,12 @@ static struct status *execute(struct fiber *f, struct router *router, struct sql
     }
     r->running = &g;
     uint64_t commits = client_commits(s);
-    struct status *st = grpc_execute(f, router, q, &g);
+    struct status *st =
+        q->skip_after_error && c->has_failed
+            ? status_sql(INVALID, "25P02",
+                         "the call was skipped, because an earlier one of its pipeline failed")
+            : grpc_execute(f, router, q, &g);
+    c->has_failed = st != NULL;
     r->running = NULL;
     if (r->ended != NULL && status_is(st, STATUS_CANCELLED)) {
         status_free(st);

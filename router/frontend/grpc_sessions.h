@@ -28,6 +28,7 @@ struct sql_call {
     const _Atomic bool *is_serving; /* for HoldSession: the health of the node */
     uint64_t known_state;           /* the version of the session's state that the client has */
     bool has_reported;              /* The last request has ended with a CallReport. */
+    bool has_failed;                /* The last request has, or it was skipped. */
     bool has_several;               /* requests */
 };
 

@@ -86,6 +86,7 @@ class Call:
     copy: list = field(default_factory=list)  # the pieces for a COPY FROM STDIN
     failure: bytes = None  # with which that COPY is given up
     timeout_ms: int = 0
+    syncs: bool = False  # In a pipeline, sherd_sync() comes before it.
 
 
 @dataclass
@@ -183,6 +184,8 @@ class Sherd(Client):
 
     def send(self, calls: list[Call]) -> list[Call]:
         for call in calls:
+            if call.syncs:
+                sdk.sync(self.c)
             must(sdk.send(self.c, self.array_of(call), len(call.statements)))
         return calls
 

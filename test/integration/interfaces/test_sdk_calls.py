@@ -21,6 +21,7 @@ import signal
 import sys
 import threading
 import time
+from dataclasses import replace
 
 sys.path[:0] = [os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", name) for name in ("chaos", "clients")]
 from nodes import Cluster  # noqa: E402
@@ -44,6 +45,7 @@ SETTINGS = {"search_path": ["public", "pg_catalog, public"], "role": ["tenant", 
             "TimeZone": ["'Asia/Tokyo'", "UTC"], "IntervalStyle": ["sql_standard", "iso_8601"], "lo_compat_privileges": ["on", "off"],
             "app.x": ["a", "''"], "lock_timeout": ["60000", "'2min'"], "default_text_search_config": ["simple", "german"]}
 LITERALS = ["'01/02/2020'::date", "'2020-01-02 03:00'::timestamptz", "'-1 2:00'::interval"]
+SKIPPED = ("25P02", "the call was skipped, because an earlier one of its pipeline failed")
 SLEEP = "INSERT INTO t SELECT 0 FROM pg_sleep(100)"
 
 
@@ -118,7 +120,7 @@ def generate_call(rng, way=None):
 
 
 def generate_pipeline(rng: random.Random) -> list[Call]:
-    return [generate_call(rng, "poll") for _ in range(rng.randint(2, 6))]
+    return [replace(generate_call(rng, "poll"), syncs=i % 3 == 2) for i in range(rng.randint(2, 6))]
 
 
 def assignment(rng):
@@ -190,6 +192,17 @@ def compare(call, got, expected):
         expected.error = None
     same("error", got.error, expected.error)
     same("notices", got.notices, expected.notices)
+
+
+def compare_pipeline(calls: list[Call], db: Sherd, libpq: Postgres) -> None:
+    """libpq gets only the calls that must not be skipped."""
+    failed: Told | None = None
+    for call, told in zip(calls, db.pipeline(calls)):
+        if failed and not call.syncs:
+            same("skipped call", told, Told(error=SKIPPED, state=failed.state))
+        else:
+            compare(call, told, libpq.call(call))
+            failed = told if told.error else None
 
 
 stock_clients = {}
@@ -289,8 +302,7 @@ class Trial:
         same("notifications", *(list(iter(c.notification, None)) for c in self.clients))
 
     def pipeline(self, calls: list[Call]) -> None:
-        for call, told in zip(calls, self.sherd.pipeline(calls)):
-            compare(call, told, self.oracle.call(call))
+        compare_pipeline(calls, self.sherd, self.oracle)
         self.call(Call([("COMMIT", ())]))  # A later transaction of the pipeline may keep notifications back.
 
     def stock(self, sql):

@@ -18,7 +18,7 @@ from typing import Any
 from cluster import query
 from interfaces.libraries import Call, Pointer, Postgres, Sherd, must, sdk
 from interfaces.test_sdk import failure
-from interfaces.test_sdk_calls import SCHEMA, STATE, compare, generate_call, generate_pipeline, same
+from interfaces.test_sdk_calls import SCHEMA, STATE, compare, compare_pipeline, generate_call, generate_pipeline, same
 from operations.test_security import make_certs, revoke
 from server import Server, await_that, run_cases
 
@@ -93,10 +93,9 @@ def calls_and_pipelines_agree_with_libpq(s: Server) -> None:
             for client in (db, libpq) if stream == BOTH_WAYS[0] else ():
                 client.rows(SCHEMA)
             for _ in range(25):
-                call, calls = generate_call(rng), generate_pipeline(rng) + polled("COMMIT", STATE)
+                call, calls = generate_call(rng), generate_pipeline(rng) + polled("COMMIT", STATE, syncs=True)
                 compare(call, db.call(call), libpq.call(call))
-                for call, told in zip(calls, db.pipeline(calls)):
-                    compare(call, told, libpq.call(call))
+                compare_pipeline(calls, db, libpq)
             same("stored rows", *(c.rows("RESET SESSION AUTHORIZATION; RESET ROLE; TABLE public.t ORDER BY 1") for c in (db, libpq)))
 
 
@@ -130,6 +129,23 @@ def later_calls_see_what_earlier_ones_have_changed(s: Server) -> None:
             assert [db.notification(60000) for _ in range(2)] == [(b"a", b"1"), (b"a", b"2")]
 
 
+def an_error_skips_the_calls_up_to_a_sync(s: Server) -> None:
+    """The server skips what was sent ahead. The library skips a large request, and what follows it."""
+    insert = "INSERT INTO skipped VALUES ({})".format
+    for stream in BOTH_WAYS:
+        with connect(s, stream) as db:
+            db.rows("CREATE TABLE skipped (i int)")
+            calls = [*polled(insert(1), "SELEC", *[insert(0)] * 300, f"{insert(0)} -- {'x' * 300_000}", insert(0)),
+                     *polled(insert(2), syncs=True), *polled(insert(3), "SELEC", "COMMIT", insert(0))]
+            assert states(db, db.send(calls)) == [None, "42601", *["25P02"] * 302, None, None, "42601", "25P02", "25P02"]
+            calls = db.send(polled("BEGIN", insert(0), "SELEC", "ROLLBACK"))
+            assert states(db, calls[:3]) == [None, None, "42601"]
+            calls = calls[3:] + db.send(polled("COMMIT", insert(0)))  # The pipeline lasts while it has a result.
+            assert states(db, calls) == ["25P02"] * 3 and db.told.state == "E"
+            assert states(db, db.send(polled("ROLLBACK", insert(4)))) == [None, None]
+            assert db.rows("TABLE skipped ORDER BY 1; DROP TABLE skipped") == [["1"], ["2"], ["3"], ["4"]]
+
+
 def results_are_taken_one_by_one(s: Server) -> None:
     r, other = Pointer(), Pointer()
     with connect(s) as db:
@@ -161,10 +177,10 @@ def a_reset_ends_a_call_that_is_about_to_begin(s: Server) -> None:
 def a_cancel_or_a_timeout_ends_one_call(s: Server) -> None:
     for stream in BOTH_WAYS:
         with connect(s) as admin, connect(s, stream) as db:
-            calls = db.send([*polled(SLEEP, "SELECT 1"), *polled(SLEEP, timeout_ms=20), *polled("SELECT 1")])
+            calls = db.send([*polled(SLEEP, "SELECT 1"), *polled(SLEEP, timeout_ms=20, syncs=True), *polled("SELECT 1", syncs=True)])
             await_sleep(admin, db)
             db.cancel()
-            assert states(db, calls) == ["57014", None, "57014", None]
+            assert states(db, calls) == ["57014", "25P02", "57014", None]
 
 
 def nothing_runs_after_the_session_has_ended(s: Server) -> None:
@@ -249,7 +265,8 @@ def no_retry_is_advised_after_a_commit(s: Server) -> None:
 
         @C.CFUNCTYPE(C.c_void_p, Pointer, Pointer)
         def body(*_: Pointer) -> int | None:
-            db.rows("INSERT INTO parts VALUES (3); COMMIT AND CHAIN")
+            db.rows("INSERT INTO parts VALUES (3);"  # The label hides the COMMIT from the library.
+                    "CREATE FUNCTION label() RETURNS int BEGIN ATOMIC SELECT 1 AS case; END; COMMIT AND CHAIN")
             return sdk.execute(db.c, f"DO $$BEGIN {fail}; END$$".encode(), 0, None, None).value
         assert failure(must, sdk.run(db.c, None, 3, body, None)).kind == unknown and len(db.rows("TABLE parts")) == 3
         with frozen(s):
@@ -278,16 +295,20 @@ def a_body_that_ends_its_transaction_gets_a_true_answer(s: Server) -> None:
     def body(*_: Pointer) -> int | None:
         attempts.append(db.rows("INSERT INTO undone VALUES (1)"))
         for step in rest:
-            error = sdk.reset(db.c) if step == "reset" else sdk.execute(db.c, step.encode(), 0, None, None)
+            own = {"reset": partial(sdk.reset, db.c), "ignore": Pointer, "conflict": partial(sdk.error_new, b"40001", b"again")}
+            error = own[step]() if step in own else sdk.execute(db.c, step.encode(), 0, None, None)
         return error.value
     insert, conflict = "INSERT INTO undone VALUES (2)", "DO $$BEGIN RAISE SQLSTATE '40001'; END$$"
     with connect(s) as db:
         db.rows("CREATE TABLE undone (i int)")
         for rest, sqlstate, tries, rows in (
-                (["ROLLBACK"], "2D000", 1, 0), (["reset"], "2D000", 1, 0), (["ABORT; SELECT 1"], "2D000", 1, 0),
-                (["ROLLBACK", "COMMIT"], "2D000", 1, 0), (["COMMIT"], None, 1, 1), (["ROLLBACK AND CHAIN", insert], None, 1, 1),
-                (["ROLLBACK", insert, conflict], "40001", 1, 1), ([f"ROLLBACK; {insert}", conflict], "40001", 1, 1),
-                (["ROLLBACK", conflict], "40001", 3, 0), ([f"SAVEPOINT s; ROLLBACK TO s; {insert}", conflict], "40001", 3, 0)):
+                *(([sql], "2D000", 1, 0) for sql in (
+                    "ROLLBACK", "reset", "ABORT; SELECT 1", "COMMIT", "/* a /* b */ */\fend", f"{insert}; COMMIT AND CHAIN",
+                    "ROLLBACK WORK AND CHAIN", "SELECT (ARRAY[1])[1:1], $a$'$a$;;commit")),
+                (["ROLLBACK", insert], "2D000", 1, 0), (["reset", "BEGIN", insert], "2D000", 1, 0), (["COMMIT", "ignore"], "2D000", 1, 0),
+                (["ROLLBACK", "conflict"], "40001", 3, 0), ([f"SAVEPOINT s; ROLLBACK WORK TO s; {insert}", conflict], "40001", 3, 0),
+                (["SELECT '; COMMIT', E'\\'; END', CASE WHEN true THEN 1 END -- ; ABORT"], None, 1, 1),
+                (["CREATE FUNCTION atomic() RETURNS int BEGIN ATOMIC SELECT 1; END; DO $$BEGIN NULL; END$$"], None, 1, 1)):
             attempts: list[Any] = []
             error = sdk.run(db.c, None, 3, body, None)
             told = failure(must, error).sqlstate if error else None
@@ -407,6 +428,7 @@ def a_revoked_certificate_ends_an_open_stream(_: Server) -> None:
 def main() -> int:
     cases = [the_work_for_a_statement_has_a_budget, calls_and_pipelines_agree_with_libpq,
              a_deep_pipeline_with_large_results_does_not_stall, no_stream_passes_the_megabyte_that_a_proxy_allows,
+             an_error_skips_the_calls_up_to_a_sync,
              later_calls_see_what_earlier_ones_have_changed, results_are_taken_one_by_one, a_reset_ends_a_call_that_is_about_to_begin,
              a_cancel_or_a_timeout_ends_one_call, nothing_runs_after_the_session_has_ended,
              a_commit_that_was_sent_ahead_makes_the_outcome_unknown,

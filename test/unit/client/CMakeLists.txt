@@ -6,7 +6,7 @@ if(SHERD_TESTS)
 endif()
 # It chooses ports: alone, lest another test's connection has one of them.
 sherd_test(test_client_cli ALONE
-  SOURCES test_cli.c fake_sql.c ${CMAKE_CURRENT_SOURCE_DIR}/../../../client/cli/split.c ${CMAKE_CURRENT_SOURCE_DIR}/../../../client/cli/table.c
+  SOURCES test_cli.c fake_sql.c ${CMAKE_CURRENT_SOURCE_DIR}/../../../client/cli/table.c
   LINK sherd::client sherd::api sherd::base
   PRIVATE_INCLUDE ${CMAKE_CURRENT_SOURCE_DIR}/../../../client/cli)
 target_compile_definitions(test_client_cli PRIVATE

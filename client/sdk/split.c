@@ -3,11 +3,11 @@
  * rules of PostgreSQL, as far as they matter for that. Text arrives line by line; the state carries
  * over.
  */
-#include "cli.h"
+#include "client/split.h"
 
-#include <ctype.h>
+#include "internal.h"
+
 #include <string.h>
-#include <strings.h>
 
 enum { PLAIN, SINGLE, ESCAPED, DOUBLE, LINE_COMMENT, BLOCK_COMMENT, DOLLAR };
 
@@ -39,8 +39,8 @@ static size_t word_length(const struct splitter *sp, const char *s, size_t len, 
 {
     size_t i = 0;
     while (i < len &&
-           (isalpha((unsigned char)s[i]) || s[i] == '_' || (unsigned char)s[i] >= 0x80 ||
-            (i > 0 && (isdigit((unsigned char)s[i]) || (takes_dollar && s[i] == '$'))))) {
+           (text_is_letter(s[i]) || (unsigned char)s[i] >= 0x80 ||
+            (i > 0 && ((s[i] >= '0' && s[i] <= '9') || (takes_dollar && s[i] == '$'))))) {
         i += split_step(sp->trail, s + i);
     }
     return i;
@@ -62,7 +62,7 @@ static size_t dollar_tag(const struct splitter *sp, const char *s, size_t len, u
 
 static bool is_keyword(const char *s, size_t len, const char *word)
 {
-    return len == strlen(word) && strncasecmp(s, word, len) == 0;
+    return len == strlen(word) && text_starts_with(s, word);
 }
 
 /* The body of a routine lasts until the END that belongs to no CASE. */
@@ -99,7 +99,7 @@ static size_t step_plain(struct splitter *sp, const char *s, size_t i, size_t le
         sp->comment_depth = 1;
         return 2;
     }
-    if (isspace((unsigned char)c)) {
+    if (text_is_space(c)) {
         return 1;
     }
     sp->has_text = true;
