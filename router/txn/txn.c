@@ -983,9 +983,10 @@ bool txn_rollback_lost(struct fiber *f, struct txn *t)
 {
     bool is_lost = false;
     if (t->state == TXN_ACTIVE || t->state == TXN_FAILED) {
+        bool has_lost_write = t->state == TXN_FAILED && t->held.request != NULL; /* W8 */
         struct status *st =
             commit_broadcast(f, t, TO_ALL, RPC_SHARD_ROLLBACK, 1, 0, runs_abort(t), NULL);
-        is_lost = any_answer(t, TO_ALL, ANSWER(NEVER));
+        is_lost = has_lost_write || any_answer(t, TO_ALL, ANSWER(NEVER));
         for (int i = 0; st == NULL && i < t->part_count; i++) {
             t->parts[i].has_handle = false; /* nothing of it is there any more */
         }

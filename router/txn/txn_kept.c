@@ -2,7 +2,8 @@
  * What the router keeps of a transaction to save calls to a leader on another node or loop.
  *
  * W8: a write that cannot fail takes its number at once, but leaves only before the transaction's
- * next request. If that is its commit, the two are one call.
+ * next request. If that is its commit, the two are one call. A split does not wait for a write that its
+ * shard has not seen, so none is held back in a transaction that cannot be replayed.
  * W9: the row that the last request has changed is read from here. It is locked, and was recorded as
  * read by that change.
  */
@@ -34,8 +35,8 @@ void txn_kept_deinit(struct txn *t)
 bool txn_hold(struct txn *t, uint64_t shard_id, const Sherd__V1__WriteRequest *q)
 {
     struct participant *p = txn_part(t, shard_id);
-    if (t->held.request != NULL || t->savepoint_count > 0 || !p->has_handle || p->may_hold ||
-        !txn_saves_calls(t, shard_id) || pb_packed_size(q) > HELD_BYTES_MAX) {
+    if (t->held.request != NULL || t->cannot_rerun || t->savepoint_count > 0 || !p->has_handle ||
+        p->may_hold || !txn_saves_calls(t, shard_id) || pb_packed_size(q) > HELD_BYTES_MAX) {
         return false;
     }
     arena_destroy(t->held.arena);

@@ -56,7 +56,9 @@ struct status *txn_protect(struct fiber *f, struct txn *t)
     if (!t->cannot_rerun || t->is_protected) {
         return NULL;
     }
-    TRY(leased_report_deferred(f, t)); /* A split or a schema fence would prevent that later. */
+    /* A split or a schema fence would prevent these two later. */
+    TRY(txn_send_held(f, t, false));
+    TRY(leased_report_deferred(f, t));
     bool is_all = true;
     for (int i = 0; i < t->part_count; i++) {
         if (t->parts[i].is_protected || !t->parts[i].has_handle) {

@@ -1,5 +1,6 @@
 #!/usr/bin/python3
 """A block at a node that does not lead saves calls (rules W8 and W9), and gets the answers that it would get at the leader."""
+import concurrent.futures
 import itertools
 import re
 import sys
@@ -71,11 +72,47 @@ def two_calls(far):
     await_that(lambda: cost(CHANGE, READ, LINE) == 2, "only the update and the commit make calls", 60)
 
 
+def splits(c, near, far):
+    """A split cuts the journal off from the shard that has the transaction's other write."""
+    port = str(c.sql_port(1) + 1)
+
+    def split(table):
+        (shard,), = query(near, "SELECT shard_id FROM sherd_table_shards WHERE tablename = %s", (table,))
+        c.cli("shard", "split", str(shard), "--at", f"table {table}_till (100)", "-p", port)
+
+    def prepare(name):
+        query(near, f"CREATE TABLE {name}_till (id int PRIMARY KEY); CREATE TABLE {name} (n int); INSERT INTO {name} VALUES (0)")
+        (shard,), = query(near, "SELECT shard_id FROM sherd_table_shards WHERE tablename = %s", (name,))
+        c.cli("shard", "lead", str(shard), "--node", "1", "-p", port)
+        query(far, f"TABLE {name}")
+        query(far, "BEGIN ISOLATION LEVEL READ COMMITTED")
+        query(far, f"INSERT INTO {name}_till VALUES (1)")
+
+    prepare("replayed")
+    query(far, "SELECT count(*) FROM t")
+    query(far, "INSERT INTO replayed VALUES (1)")
+    query(near, "INSERT INTO t VALUES (3, 0)")
+    split("replayed")
+    expect(query(far, "SELECT count(*) FROM replayed") == [(2,)], "the row is missing after the replay")
+    query(far, "COMMIT")
+
+    prepare("locked")
+    query(far, "LOCK TABLE locked_till")
+    query(far, "INSERT INTO locked VALUES (1)")
+    with concurrent.futures.ThreadPoolExecutor(1) as pool:
+        done = pool.submit(split, "locked")
+        concurrent.futures.wait([done], 1)  # It has to wait for the transaction.
+        query(far, "COMMIT")
+        done.result()
+    expect(query(near, "SELECT count(*) FROM locked") == [(2,)], "the row is missing")
+
+
 def main():
     with Cluster() as c:
         c.cli("shard", "lead", "2", "--node", "1", "-p", str(c.sql_port(1) + 1))
         near, far = c.connect(1), c.connect(2)
-        return run_cases([("the same answers", lambda: same_answers(near, far)), ("no further calls", lambda: two_calls(far))])
+        return run_cases([("the same answers", lambda: same_answers(near, far)), ("no further calls", lambda: two_calls(far)),
+                          ("splits", lambda: splits(c, near, far))])
 
 
 if __name__ == "__main__":
