@@ -10,6 +10,7 @@
 #include "catalog/table.h"
 
 #include "answer.h"
+#include "bound_portals.h"
 #include "current_names.h"
 #include "custom_plan.h"
 #include "force_interrupt.h"
@@ -484,7 +485,11 @@ static struct status *run_known(struct fiber *f, struct session *s, struct slice
 {
     struct text_plan known;
     struct status *st = text_plan_find(f, s, sql, &known);
-    if (known.plan != NULL && plan_tag(known.plan) == PLAN_EXPLAIN) { /* It needs run_explain(). */
+    if (known.plan != NULL) {
+        st = bound_portals_open(f, s, NULL);
+    }
+    /* EXPLAIN needs run_explain(). */
+    if (known.plan != NULL && (st != NULL || plan_tag(known.plan) == PLAN_EXPLAIN)) {
         plan_unref(known.plan);
         known.plan = NULL;
     }
@@ -636,6 +641,7 @@ static struct status *simple(struct fiber *f, struct session *s, struct slice sq
         }
         session_statement_comes(s, n == 1 ? MOVE_ONE : MOVE_QUERY);
         st = n > 1 ? blocked_enter(s, text) : NULL;
+        st = st != NULL || execute_ends_block(p, i) ? st : bound_portals_open(f, s, NULL);
         st = st != NULL ? st : execute_statement(f, s, text, p, i, NULL, sink);
     }
     if (st == NULL && n > 1 && s->txn != NULL && !session_in_block(s)) {

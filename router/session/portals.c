@@ -37,6 +37,7 @@
 #include "session/routine/procedure.h"
 
 #include "answer.h"
+#include "bound_portals.h"
 #include "custom_plan.h"
 #include "base/mem.h"
 #include "base/turn.h"
@@ -953,20 +954,6 @@ void session_close_portal(struct fiber *f, struct session *s, struct slice name)
     }
 }
 
-int portal_columns(const struct portal *p, const struct plan_column **out)
-{
-    if (p->prepared != NULL) {
-        return prepared_columns(p->prepared, out);
-    }
-    return p->plan != NULL ? plan_columns(p->plan, out) : 0; /* a cursor made by DECLARE */
-}
-
-int portal_formats(const struct portal *p, const int16_t **out)
-{
-    *out = p->formats;
-    return p->nformats;
-}
-
 /* In the arena, which it takes; so it does the plan, which may be NULL. */
 static struct portal *portal_create(struct session *s, struct arena *a, struct slice name,
                                     struct plan *plan, const struct datum *params, int nparams)
@@ -981,12 +968,16 @@ static struct portal *portal_create(struct session *s, struct arena *a, struct s
     return p;
 }
 
+static bool ends_block(const struct prepared *p)
+{
+    return p != NULL && p->parsed != NULL && p->index >= 0 && execute_ends_block(p->parsed, p->index);
+}
+
 struct status *session_bind(struct fiber *f, struct session *s, struct slice portal,
                             struct prepared *p, const struct datum *params, int nparams,
                             const int16_t *formats, int nformats)
 {
-    if (session_is_failed(s) &&
-        !(p->parsed != NULL && p->index >= 0 && execute_ends_block(p->parsed, p->index))) {
+    if (session_is_failed(s) && !ends_block(p)) {
         return execute_failed_block();
     }
     if (nparams != p->nparams) {
@@ -1058,6 +1049,7 @@ static struct status *execute_portal(struct fiber *f, struct session *s, struct 
     forward_statement_comes(s);
     session_statement_comes(s, s->expects_sync ? MOVE_ONE : MOVE_PIPE);
     s->expects_sync = false;
+    TRY(ends_block(q) ? NULL : bound_portals_open(f, s, p));
     TRY(q != NULL ? session_enter_prepared(s, q) : NULL);
     bool is_forwarded = false;
     TRY(max_rows == 0 ? forward_portal(f, s, p, sink, &is_forwarded) : NULL);

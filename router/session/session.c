@@ -4,6 +4,7 @@
  * A transaction object is made when the first statement needs one, so that BEGIN is free.
  */
 #include "answer.h"
+#include "bound_portals.h"
 #include "catalog/extensions/reference_systems.h"
 #include "exec/write/write_buffer.h"
 #include "force_interrupt.h"
@@ -783,7 +784,7 @@ struct status *session_sync(struct fiber *f, struct session *s)
     s->expects_sync = false;
     forward_message_ends(s);
     /* WITH HOLD: it has been read outside of a block. */
-    struct status *st = session_in_block(s) ? NULL : portals_before_commit(f, s);
+    struct status *st = session_in_block(s) ? bound_portals_sync(f, s) : portals_before_commit(f, s);
     st = st == NULL ? session_end_implicit(f, s) : st;
     if (s->state == STATE_IDLE) {
         s->txn_now_us = 0; /* A Parse alone has fixed now(), without beginning a transaction. */

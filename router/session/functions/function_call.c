@@ -5,6 +5,7 @@
 #include "session/session_internal.h"
 
 #include "base/scoped.h"
+#include "session/bound_portals.h"
 
 struct function_call {
     struct portal portal;
@@ -34,6 +35,7 @@ static struct status *call_run(struct fiber *f, struct session *s, struct functi
     if (session_is_failed(s)) {
         return execute_failed_block();
     }
+    TRY(bound_portals_open(f, s, NULL));
     struct watch w;
     watch_begin(s, &w, c->sql);
     struct status *st = call_plan(f, &c->portal);

@@ -13,7 +13,7 @@ import psycopg2
 
 from cluster import Cluster, query
 from server import await_that
-from wire import Wire
+from wire import Wire, row
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "clients"))
 from sherd_grpc import Client  # noqa: E402
@@ -244,6 +244,45 @@ def portals(c):
     check(w.fetch(b"p", 2000), (ids(2011, 3000), False), "to the end")
     w.rows("COMMIT")
     check(query(other, "SELECT v FROM t WHERE id IN (5, 7) ORDER BY id"), [(16,), (18,)], "all updates")
+    w.close()
+
+
+def bound_portals(c):
+    """A query returns the rows from the time of its Bind, and a write begins at its Execute. The values are PostgreSQL's."""
+    def bind(name, sql):
+        return Wire.statement(sql, portal=name, describe=False)[:2]
+
+    def execute(name):
+        return b"E", name + b"\0" + bytes(4)
+
+    def talk(*messages):
+        w.send(*messages, (b"S", b""))
+        return [row(body)[0] if kind == b"D" else body for kind, body in w.until(b"Z") if kind in b"DE"]
+
+    w = Wire(c.port)
+    read, write = "SELECT sum(v) FROM t", "UPDATE t SET v = v + 1"
+    for level in ("READ COMMITTED", "REPEATABLE READ", "SERIALIZABLE"):
+        other = fresh(c, 2)
+        for between in (write, "TABLE t; DELETE FROM t", f"DO $$ BEGIN {write}; END $$", f"SAVEPOINT s; {write}; RELEASE s"):
+            w.rows(f"BEGIN ISOLATION LEVEL {level}")
+            talk(*bind(b"a", read), *bind(b"b", read))
+            w.rows(between)
+            check(talk(execute(b"b"), execute(b"a")), ["3", "3"], f"{level}, {between}")
+            w.rows("ROLLBACK")
+        w.rows(f"BEGIN ISOLATION LEVEL {level}; TABLE t")
+        talk(*bind(b"a", read))
+        query(other, write)
+        check(talk(execute(b"a")), ["3"], f"{level}, a write of another session")
+        w.rows("ROLLBACK")
+    check(talk(*bind(b"a", read), *bind(b"b", f"{write} WHERE id = 1 RETURNING v"), *Wire.statement(write), execute(b"b"), execute(b"a")),
+          ["4", "5"], "a pipeline without a block")
+    w.rows("BEGIN")
+    talk(*bind(b"a", "SELECT count(*) FROM t"))
+    w.rows("INSERT INTO t VALUES (3, 0)")
+    query(other, f"{write} WHERE id = 1")
+    w.rows(f"{write} WHERE id = 1")
+    check(talk(execute(b"a")), ["2"], "after a replay")
+    w.rows("COMMIT")
     w.close()
 
 
@@ -481,8 +520,8 @@ def lone_copy_needs_no_locks(c):
 def main():
     with Cluster(1) as c:
         query(c.connect(), "ALTER SYSTEM SET sherd.reserve_reads = off")  # Writers would wait instead of causing a replay.
-        for test in (same_results, other_results, switched_off, savepoints, sequences, own_effects, copies, portals, cursors, locked_rows, over_grpc,
-                     moved_elsewhere):
+        for test in (same_results, other_results, switched_off, savepoints, sequences, own_effects, copies, portals, bound_portals, cursors,
+                     locked_rows, over_grpc, moved_elsewhere):
             test(c)
             print(f"{test.__name__}: ok", flush=True)
     for test in (leader_lost, snapshot_kept, leader_lost_in_copy):

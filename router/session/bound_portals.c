@@ -1,0 +1,75 @@
+/* See bound_portals.h. */
+#include "bound_portals.h"
+
+#include "session_internal.h"
+
+static bool is_query(const struct plan *plan)
+{
+    return plan != nullptr && plan_tag(plan) == PLAN_SELECT && !plan_writes(plan) &&
+           plan_procedure(plan) == nullptr;
+}
+
+/* The oldest bound query that is not open, or NULL. Whatever has run has opened those before it, so the
+ * search goes back from the newest portal only as far as that. */
+static struct portal *next_unopened(const struct session *s, const struct portal *own)
+{
+    if (s->portals == nullptr || session_is_failed(s)) {
+        return nullptr;
+    }
+    const UT_hash_table *table = s->portals->hh.tbl;
+    struct portal *oldest = nullptr;
+    for (struct portal *p = ELMT_FROM_HH(table, table->tail);
+         p != nullptr && p->state == PORTAL_READY; p = p->hh.prev) {
+        oldest = p != own && p->prepared != nullptr && is_query(p->plan) ? p : oldest;
+    }
+    return oldest;
+}
+
+static struct status *open_bound(struct fiber *f, struct session *s, struct portal *p)
+{
+    struct watch w;
+    if (s->state == STATE_ONE) { /* The statement that comes is not alone in its transaction. */
+        session_move(s, MOVE_PIPE);
+    }
+    watch_begin(s, &w, slice_make(p->prepared->sql, p->prepared->sql_len));
+    p->is_active = true;
+    struct status *st = watch_end(s, portal_run(f, p, 0, nullptr));
+    p->is_active = false;
+    if (p->is_closed) {
+        portal_free(s, p);
+    }
+    return st;
+}
+
+struct status *bound_portals_open(struct fiber *f, struct session *s, const struct portal *own)
+{
+    for (struct portal *p = next_unopened(s, own); p != nullptr; p = next_unopened(s, own)) {
+        TRY(open_bound(f, s, p));
+    }
+    return nullptr;
+}
+
+struct status *bound_portals_sync(struct fiber *f, struct session *s)
+{
+    if (next_unopened(s, nullptr) == nullptr || settings_modes(s).isolation != TXN_READ_COMMITTED) {
+        return nullptr;
+    }
+    execute_enter(f, s, nullptr);
+    return execute_leave(f, s, bound_portals_open(f, s, nullptr));
+}
+
+/* ---- what Describe says of a portal ---- */
+
+int portal_columns(const struct portal *p, const struct plan_column **out)
+{
+    if (p->prepared != nullptr) {
+        return prepared_columns(p->prepared, out);
+    }
+    return p->plan != nullptr ? plan_columns(p->plan, out) : 0; /* a cursor made by DECLARE */
+}
+
+int portal_formats(const struct portal *p, const int16_t **out)
+{
+    *out = p->formats;
+    return p->nformats;
+}
