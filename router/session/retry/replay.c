@@ -23,6 +23,9 @@
  * its own again, also in stored code (inner_snapshots.h). Should that not do, as when the history is
  * collected, then in new snapshots like the others.
  *
+ * The same holds at READ COMMITTED when a cursor comes to lock a row that has changed. It cannot be retried
+ * by itself, so the transaction is replayed, and only that cursor gets a new snapshot.
+ *
  * Such a replay leaves out the statements that have been undone, since others may have their rows by now.
  * Every replay leaves out one that was cancelled or has timed out after a savepoint, and at READ
  * COMMITTED an insert that has found only duplicates.
@@ -734,6 +737,27 @@ static void look_for_loss(struct fiber *f, struct session *s, bool has_kept)
     }
 }
 
+/* The cursor whose fetch has met the conflict at READ COMMITTED, or NULL. */
+static struct replay_cursor *fetching_cursor(const struct session *s)
+{
+    bool is_fetch = s->attempt->is_in_pieces && s->replay.drawing != NULL && s->txn != NULL &&
+                    txn_isolation(s->txn) == TXN_READ_COMMITTED;
+    return is_fetch ? s->replay.drawing->cursor : NULL;
+}
+
+/* Makes the replay keep every snapshot except the cursor's. Returns whether the cursor has returned rows
+ * since this was last done. */
+static bool renew_cursor(struct session *s, struct replay_cursor *cursor)
+{
+    for (struct replay_step *x = s->replay.first; x != NULL; x = x->next) {
+        x->snapshot = x->cursor == cursor ? 0 : x->snapshot;
+    }
+    replay_lost(s, TXN_READ_COMMITTED, 0);
+    int64_t before = cursor->renewed_at;
+    cursor->renewed_at = cursor->portal != NULL ? cursor->portal->read : before;
+    return cursor->renewed_at > before;
+}
+
 void replay_note_snapshot(struct session *s, struct replay_step *x)
 {
     bool has_own = s->txn != NULL && txn_isolation(s->txn) == TXN_READ_COMMITTED;
@@ -766,11 +790,13 @@ struct status *replay_run(struct fiber *f, struct session *s, struct status *cau
     bool differs = false, has_moved = false, is_again;
     r->is_running = true;
     replay_may_follow(s);
+    struct replay_cursor *cursor = is_forced ? NULL : fetching_cursor(s);
     if (has_good_snapshot(s, cause)) {
         replay_lost(s, TXN_REPEATABLE_READ, txn_start(s->txn));
     } else if (!r->is_lost) {
         look_for_loss(f, s, false);
     }
+    bool has_advanced = cursor != NULL && !r->is_lost && renew_cursor(s, cursor);
     bool keeps = r->is_lost;
     do {
         session_drop_txn(f, s);
@@ -799,7 +825,8 @@ struct status *replay_run(struct fiber *f, struct session *s, struct status *cau
     } while (is_again && r->attempts < ATTEMPTS_MAX);
     r->is_running = r->is_lost = false;
     if (st == NULL) {
-        r->attempts -= has_moved && r->attempts > 0; /* The cluster may move any number of times. */
+        /* The cluster may move any number of times, and a cursor may meet any number of changed rows. */
+        r->attempts -= (has_moved || has_advanced) && r->attempts > 0;
         r->random = s->random;
         s->random = keeps_random ? random : s->random;
         metric_add(s->router->m_replays, 1);

@@ -15,8 +15,9 @@
 struct replay_cursor {
     struct replay_cursor *next; /* in replay.cursors, until it is closed */
     const char *name, *declared;
-    bool is_cursor;                         /* as in struct portal */
-    struct portal *portal;                  /* the client's; NULL once it is closed */
+    int64_t renewed_at;    /* the rows that it had returned when it last got a new snapshot */
+    bool is_cursor;        /* as in struct portal */
+    struct portal *portal; /* the client's; NULL once it is closed */
     const struct replay_step *closed_after; /* NULL until it is closed */
     struct portal *replayed;                /* in a replay, the portal that runs its steps */
     struct replay_cursor *next_replayed;

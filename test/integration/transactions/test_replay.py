@@ -286,6 +286,20 @@ def bound_portals(c):
     w.close()
 
 
+def locking_cursors(c):
+    """READ COMMITTED: each row changes just before it is fetched, and the transaction has read the old values."""
+    for sql in ("SELECT t.v FROM t JOIN t u USING (id) ORDER BY id FOR UPDATE OF t", "SELECT t.v FROM t, t u WHERE u.id = t.id ORDER BY t.id FOR SHARE",
+                "SELECT v + (SELECT 0 * max(v) FROM t) FROM t ORDER BY id FOR UPDATE"):
+        other = fresh(c, 12)
+        conn = c.connect(autocommit=False)
+        query(conn, f"SET TRANSACTION ISOLATION LEVEL READ COMMITTED; SELECT sum(v) FROM t; DECLARE c CURSOR FOR {sql}")
+        for i in range(1, 13):
+            check(query(conn, "SELECT v FROM t WHERE id = %s", (i,)), [(i,)], "before the change")
+            query(other, "UPDATE t SET v = -v WHERE id = %s", (i,))
+            check(query(conn, "FETCH c"), [(-i,)], sql)
+        conn.commit()
+
+
 def cursors(c):
     """psycopg2's named cursors: DECLARE and FETCH."""
     other = fresh(c, 3000)
@@ -521,7 +535,7 @@ def main():
     with Cluster(1) as c:
         query(c.connect(), "ALTER SYSTEM SET sherd.reserve_reads = off")  # Writers would wait instead of causing a replay.
         for test in (same_results, other_results, switched_off, savepoints, sequences, own_effects, copies, portals, bound_portals, cursors,
-                     locked_rows, over_grpc, moved_elsewhere):
+                     locking_cursors, locked_rows, over_grpc, moved_elsewhere):
             test(c)
             print(f"{test.__name__}: ok", flush=True)
     for test in (leader_lost, snapshot_kept, leader_lost_in_copy):
