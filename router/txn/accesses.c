@@ -240,7 +240,7 @@ void txn_reserving_end(struct txn *t)
                              .overlapped = t->stats.refreshes > 0 || x->waited_holding,
                              .delay_ms = t->patience.awaited_ms,
                              .patience_ms = patience_ms,
-                             .was_blocked = t->patience.was_blocked};
+                             .was_blocked = t->patience.was_blocked && t->patience.has_lost_needed};
     bool has_read = false;
     for (int i = 0; i < x->access_count; i++) {
         has_read |= x->accesses[i].is_read;

@@ -35,9 +35,8 @@ static struct expiries *current(const struct txn *t, struct expiries *e, uint32_
     return e;
 }
 
-static void count_harmless(const struct txn *t, bool was_blocked)
+static void count_in(const struct txn *t, struct expiry_counts *m, bool was_blocked)
 {
-    struct impatience *m = &lesson_store_of(t->router)->impatience;
     uint32_t id = t->patience.expired_id;
     struct expiries *both[] = {current(t, &m->all, 0),
                                current(t, &m->by_id[id % IMPATIENCE_SLOTS], id)};
@@ -47,10 +46,20 @@ static void count_harmless(const struct txn *t, bool was_blocked)
     }
 }
 
+static void count_harmless(const struct txn *t, bool was_blocked)
+{
+    struct impatience *m = &lesson_store_of(t->router)->impatience;
+    count_in(t, &m->doubtful, was_blocked);
+    if (t->patience.has_lost_needed) {
+        count_in(t, &m->needed, was_blocked);
+    }
+}
+
 static uint32_t usual_patience(const struct txn *t, uint32_t id, bool is_sure,
                                bool is_doubtful_gate)
 {
-    struct impatience *m = &lesson_store_of(t->router)->impatience;
+    struct impatience *both = &lesson_store_of(t->router)->impatience;
+    struct expiry_counts *m = is_doubtful_gate ? &both->doubtful : &both->needed;
     const struct expiries *all = current(t, &m->all, 0);
     const struct expiries *own = current(t, &m->by_id[id % IMPATIENCE_SLOTS], id);
     uint32_t elsewhere = smaller(all->blocked + (is_sure ? 0U : all->idle),
@@ -116,6 +125,7 @@ uint32_t patience_left(struct txn *t, const Sherd__V1__CoordinatorQuery *q)
     }
     p->has_lost_gate |= is_gate;
     p->has_lost_rows |= !is_gate;
+    p->has_lost_needed |= !is_doubtful_gate;
     p->was_rushed |= !is_gate && patience < PATIENCE_MS;
     return 0;
 }

@@ -5,6 +5,9 @@
  * or it may itself be waiting for the transaction that it holds up, as in a test suite that uses two
  * connections from one thread. The second kind speaks again as soon as its reservation has *expired*.
  * A loop that sees this becomes impatient for a minute.
+ *
+ * A *doubtful* gate, which is not known to be needed, expires so soon that a slow client often speaks just
+ * afterwards. Its expiry therefore shortens only the waits at such gates.
  */
 #ifndef ROUTER_TXN_PATIENCE_H
 #define ROUTER_TXN_PATIENCE_H
@@ -26,8 +29,13 @@ struct expiries {
 
 enum { IMPATIENCE_SLOTS = 64 };
 
-struct impatience { /* of a loop; it begins zeroed */
+struct expiry_counts {
     struct expiries all, by_id[IMPATIENCE_SLOTS];
+};
+
+struct impatience {                /* of a loop; it begins zeroed */
+    struct expiry_counts doubtful; /* for doubtful gates: all expiries */
+    struct expiry_counts needed;   /* for all other waits: only their own */
 };
 
 struct patience {          /* of a transaction; it begins zeroed */
@@ -42,8 +50,9 @@ struct patience {          /* of a transaction; it begins zeroed */
     uint32_t
         awaited_ms; /* the longest that anybody is known to have waited for its reserved rows */
     bool has_lost_gate, has_lost_rows;
-    bool was_rushed;  /* it has lost rows to impatience */
-    bool was_blocked; /* its client has waited for the transaction that it held up */
+    bool has_lost_needed; /* anything but a doubtful gate */
+    bool was_rushed;      /* it has lost rows to impatience */
+    bool was_blocked;     /* its client has waited for the transaction that it held up */
 };
 
 /* The client has sent its next statement. */

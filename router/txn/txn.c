@@ -907,6 +907,7 @@ struct status *txn_commit(struct fiber *f, struct txn *t)
         t->options.loan->finished = t;
         return NULL;
     }
+    patience_resume(t); /* However long the validation takes, the client is not silent. */
     bool is_decided = t->decision.decide != NULL, has_leased = leased_has_others(t, 0);
     struct status *st =
         txn_send_held(f, t, commit_count_targets(t, TO_ALL) == 1 && !is_decided && !has_leased);

@@ -44,6 +44,28 @@ def waits(c, holder, reads, waiter, *statements):
     return has_waited
 
 
+def pauses_at_gates(c):
+    """A slow client speaks just after the gates of its new statements have expired. Its rows are waited for all the same.
+    This case comes first, because others make a node impatient for a minute."""
+    one, two = c.connect(3), c.connect(2)
+    create(one, "paused")
+    read, write = "SELECT n FROM paused WHERE id = 1", "UPDATE paused SET n = n + 1 WHERE id = 1"
+    run(one, read, write)
+    for number in range(3):
+        query(one, "BEGIN")
+        query(one, f"SELECT n AS first{number} FROM paused WHERE id = 2")
+        run(two, f"SELECT n AS second{number} FROM paused WHERE id = 3")
+        query(one, "COMMIT")
+    query(one, "BEGIN")
+    query(one, read)
+    other = POOL.submit(query, two, write)
+    time.sleep(PATIENCE_S / 8)
+    query(one, write)
+    query(one, "COMMIT")
+    other.result()
+    expect(query(one, read) == [(3,)], "an update was lost")
+
+
 def first_transaction(c):
     one, two = c.connect(1), c.connect(2)
     create(one, "fresh")
@@ -219,8 +241,8 @@ def listed_with_remedies(c):
     expect(hidden == [(None, "<insufficient privilege>")], hidden)
 
 
-CASES = (first_transaction, stored_queries, change_after_a_read, readers_stop_reserving, other_tables_are_shared, snapshots_that_stay,
-         slow_transactions, timeouts, one_thread, listed_with_remedies, shared_and_kept)
+CASES = (pauses_at_gates, first_transaction, stored_queries, change_after_a_read, readers_stop_reserving, other_tables_are_shared,
+         snapshots_that_stay, slow_transactions, timeouts, one_thread, listed_with_remedies, shared_and_kept)
 
 if __name__ == "__main__":
     with Cluster() as cluster:
