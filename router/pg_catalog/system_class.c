@@ -26,6 +26,8 @@
 #include "router/trigger.h"
 #include "session/internal.h"
 #include "session/routine/triggers.h"
+#include "catalog/derived/identity_column.h"
+#include "print/default_node.h"
 
 /* ---- pg_namespace ---- */
 
@@ -393,7 +395,7 @@ static void attributes_of_table(struct row_maker *m, const Sherd__V1__TableDesc 
                           : c->is_declared_virtual && shows_virtual(m) ? 'v'
                                                                        : 's',
             .has_missing = c->has_missing,
-            .identity = c->identity,
+            .identity = identity_column(&m->x->env, t, c)->identity,
             .statistics = c->statistics,
             .storage = c->storage,
             .compression = c->compression,
@@ -481,7 +483,7 @@ FILL(pg_attribute)
 
 FILL(pg_attrdef)
 {
-    FILL_UNUSED(f);
+    enum { COLUMN_ADBIN = 3 };
     struct row_maker m;
     rows_begin(&m, x, rows, "pg_catalog", "pg_attrdef");
     struct table_list l = tables_wanted(&m);
@@ -491,7 +493,12 @@ FILL(pg_attrdef)
             const Sherd__V1__ColumnDesc *c = t->columns[k];
             if (column_is_visible(t, c) &&
                 (c->generated_sql[0] != '\0' || (c->has_default && c->identity == 0))) {
-                const char *text = node_tree(m.a, NODE_DEFAULT, c->ordinal, t->id);
+                const char *text = NULL;
+                if (system_rows_keep(rows, COLUMN_ADBIN)) {
+                    TRY(default_node_name(f, &x->env, t, c, &text));
+                    text = arena_printf(m.a, "{%s %s}", text,
+                                        node_tree(m.a, NODE_DEFAULT, c->ordinal, t->id));
+                }
                 put_oid(&m, attrdef_oid(t, t->columns[k]));
                 put_oid(&m, t->id);
                 put_int(&m, t->columns[k]->attnum);

@@ -2,7 +2,8 @@
  * Expressions in pg_attrdef, pg_constraint and pg_index, and pg_get_expr().
  *
  * Where PostgreSQL has a node tree these columns only say which expression of which table is meant,
- * as "{DEFAULT 3 16384}". So a scan prints nothing; pg_get_expr() prints what it is asked for.
+ * as "{CHECK 16390 16384}". So a scan prints nothing; pg_get_expr() prints what it is asked for. A default
+ * stands inside the name of its top node, as in "{CONST {DEFAULT 3 16384}}".
  */
 #include "system_internal.h"
 
@@ -85,11 +86,13 @@ static const char *unwrapped(struct arena *a, const char *s)
 const char *node_tree_text(const struct plan_env *env, struct arena *a, const char *tree,
                            bool is_pretty)
 {
+    const char *inner = tree[0] == '{' ? strchr(tree + 1, '{') : NULL;
+    const char *head = inner != NULL ? inner : tree;
     for (size_t kind = 0; kind < sizeof(heads) / sizeof(*heads); kind++) {
         size_t len = strlen(heads[kind]);
-        if (strncmp(tree, heads[kind], len) == 0) {
+        if (strncmp(head, heads[kind], len) == 0) {
             char *end;
-            uint32_t number = (uint32_t)strtoul(tree + len, &end, 10);
+            uint32_t number = (uint32_t)strtoul(head + len, &end, 10);
             const Sherd__V1__TableDesc *t =
                 catalog_table_by_id(env->catalog, (uint32_t)strtoul(end, NULL, 10));
             return t != NULL && t->database_id == env->database_id

@@ -4,6 +4,7 @@
  * tell apart yet.
  */
 #include "analyze/view.h"
+#include "catalog/derived/identity_column.h"
 #include "catalog/derived/not_null.h"
 #include "ddl/access/access.h"
 #include "ddl/ddl.h"
@@ -318,7 +319,7 @@ FILL(info_columns)
                 .typmod = d->typmod,
                 .is_nullable = !not_null_is_flagged(&x->env, d),
                 .is_updatable = !table_is_view(t) || can.columns[n],
-                .identity = d->identity,
+                .identity = identity_column(&x->env, t, d)->identity,
                 .sequence = catalog_sequence_by_id(i.m.c, d->sequence_id)};
             column_row(&i, &c);
         }

@@ -3,6 +3,7 @@
 #include "system_routines.h"
 
 #include "catalog/acl.h"
+#include "catalog/derived/cast_facts.h"
 #include "catalog/opclass.h"
 #include "print/stored_code.h"
 #include "base/check.h"
@@ -350,17 +351,17 @@ FILL(pg_cast)
     rows_begin(&m, x, rows, "pg_catalog", "pg_cast");
     for (uint32_t i = 0; cast_at(i) != NULL; i++) {
         const struct cast_row *c = cast_at(i);
-        bool has_function = c->func < 12000; /* one of PostgreSQL's */
+        struct cast_facts facts = cast_facts_of(c);
         if (member_is_listed(&m, c->from) && member_is_listed(&m, c->to) &&
             func_by_id(c->func)->since <= env_postgres_version(&x->env)) {
             put_oid(&m, 10000 + i);
             put_oid(&m, c->from);
             put_oid(&m, c->to);
-            put_oid(&m, has_function ? c->func : 0);
+            put_oid(&m, facts.function);
             put_char(&m, c->context == CAST_IMPLICIT     ? 'i'
                          : c->context == CAST_ASSIGNMENT ? 'a'
                                                          : 'e');
-            put_char(&m, has_function ? 'f' : 'b');
+            put_char(&m, facts.method);
             row_end(&m);
         }
     }

@@ -71,3 +71,5 @@ SELECT JSON_OBJECT(key VALUE value), JSON_OBJECT(value : key), JSON_ARRAY(value 
 CREATE VIEW jv AS SELECT JSON_VALUE('{"a": 1}', '$.a') AS v, JSON_ARRAY(json) AS a FROM k
 CREATE FUNCTION "json_value"(text, text) RETURNS text LANGUAGE sql RETURN 'mine'
 SELECT pg_get_viewdef('jv'), "json_value"('1', '$'), * FROM jv
+CREATE TABLE numbered (k int, n int GENERATED ALWAYS AS IDENTITY (START 5)) PARTITION BY LIST (k); CREATE TABLE numbered_mid PARTITION OF numbered DEFAULT PARTITION BY LIST (k); CREATE TABLE numbered_leaf PARTITION OF numbered_mid DEFAULT
+SELECT table_name, attidentity, is_identity, identity_generation, identity_start FROM information_schema.columns JOIN pg_attribute ON attrelid = table_name::text::regclass AND attname = column_name WHERE table_name LIKE 'numbered%' AND column_name = 'n' ORDER BY 1
