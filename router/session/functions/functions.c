@@ -62,12 +62,25 @@ static bool is_named(const struct func_def *f, const char *name)
     return strcmp(f->name, name) == 0;
 }
 
+/* Returns the statement's environment with the search path of this moment, which set_config() may have
+ * changed since the statement began. */
+static struct plan_env with_present_path(struct session *s, const struct plan_env *env)
+{
+    struct plan_env present;
+    struct plan_env result = *env;
+    session_env(s, env->catalog, &present);
+    memcpy(result.search_path, present.search_path, sizeof(result.search_path));
+    result.search_path_count = present.search_path_count;
+    result.creates_temporary = present.creates_temporary;
+    result.temp_schema = present.temp_schema;
+    return result;
+}
+
 /* A sequence by its text name ("s", "public.s", "\"S\"") or oid. */
 static struct status *find_sequence(struct session *s, const struct plan_env *env,
                                     const struct func_def *func, const struct datum *d,
                                     const Sherd__V1__SequenceDesc **out)
 {
-    (void)s;
     if (func->args[0] == TYPE_OID || func->args[0] == TYPE_REGCLASS) {
         *out = catalog_sequence_by_id(env->catalog, (uint64_t)d->i);
         const Sherd__V1__TableDesc *t =
@@ -101,8 +114,9 @@ static struct status *find_sequence(struct session *s, const struct plan_env *en
             *out = catalog_sequence(env->catalog, schema->id, slice_str(parts[1]));
         }
     } else {
-        for (int i = 0; i < env->search_path_count && *out == NULL; i++) {
-            *out = catalog_sequence(env->catalog, env->search_path[i], slice_str(parts[0]));
+        struct plan_env now = with_present_path(s, env);
+        for (int i = 0; i < now.search_path_count && *out == NULL; i++) {
+            *out = catalog_sequence(env->catalog, now.search_path[i], slice_str(parts[0]));
         }
     }
     return *out != NULL ? NULL
@@ -744,7 +758,8 @@ static struct status *system_user(const struct session_call *c)
 
 static struct status *of_type_name(const struct session_call *c)
 {
-    return type_name_function(c->env, c->func, c->args, c->a, c->out);
+    struct plan_env now = with_present_path(c->s, c->env);
+    return type_name_function(&now, c->func, c->args, c->a, c->out);
 }
 
 static struct status *database_name(const struct session_call *c)
@@ -755,7 +770,8 @@ static struct status *database_name(const struct session_call *c)
 
 static struct status *schema_names(const struct session_call *c)
 {
-    *c->out = current_schemas(c->env, c->a, c->nargs > 0 && c->args[0].i != 0);
+    struct plan_env now = with_present_path(c->s, c->env);
+    *c->out = current_schemas(&now, c->a, c->nargs > 0 && c->args[0].i != 0);
     *c->out = c->nargs > 0 ? *c->out : array_get(c->out, 1);
     return NULL;
 }
@@ -985,7 +1001,7 @@ built_in_function(struct session *s, const struct plan_env *env, const struct fu
     if (catalog_snapshot_peek(s) != NULL && print_named(s, func, args, a, out)) {
         return NULL;
     }
-    struct exec x = {.env = *env, .arena = a};
+    struct exec x = {.env = with_present_path(s, env), .arena = a};
     x.env.authority = authority_without_exemptions(env->authority); /* The call is the user's. */
     TRY(catalog_snapshot_call(s, &x, func, args, nargs, out, &is_known));
     if (!is_known) {
