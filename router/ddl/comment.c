@@ -189,6 +189,10 @@ static struct status *find_object(struct ddl *d, const PgQuery__CommentStmt *s, 
     case PG_QUERY__OBJECT_TYPE__OBJECT_DOMAIN: {
         const Sherd__V1__TypeDesc *x;
         TRY(type_ref_find(d, type_ref_node(s->object), NEED_OWNER, &x));
+        if (s->object->type_name->n_array_bounds > 0) {
+            return status_hint(status_new(UNSUPPORTED, "a comment on an array type is not supported"),
+                               "Comment on the element type instead.");
+        }
         *out = (struct comment_target){CLASS_PG_TYPE, type_desc_oid(x), 0};
         return NULL;
     }

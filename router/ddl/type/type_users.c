@@ -232,6 +232,37 @@ struct status *type_tables(struct ddl *d, const Sherd__V1__TypeDesc *t,
 
 /* ---- DROP ---- */
 
+/* The user's type or row type that this item of DROP TYPE names, or whose array it names. */
+static const Sherd__V1__TypeDesc *type_or_element(struct ddl *d, const PgQuery__Node *name,
+                                                  bool *out_array)
+{
+    struct type_ref r = type_ref_node(name);
+    const Sherd__V1__TypeDesc *t = type_desc_named(&d->x->env, r.schema, r.name, out_array);
+    *out_array = t != NULL && (*out_array || name->type_name->n_array_bounds > 0);
+    return t;
+}
+
+/* An array type goes only with its element type, which the statement must name too. */
+static struct status *drop_array(struct ddl *d, const PgQuery__DropStmt *s, struct type_ref r,
+                                 const Sherd__V1__TypeDesc *element)
+{
+    TRY(open_qualifier(d, r.schema));
+    TRY(open_object(d, ACL_TYPE, element->id, NEED_DROP));
+    const char *name = type_shown(d->a, d->x->env.io, type_desc_oid(element), -1);
+    if (s->remove_type == PG_QUERY__OBJECT_TYPE__OBJECT_DOMAIN) {
+        return status_sql(INVALID, "42809", "\"%s\" is not a domain", type_ref_text(d, r));
+    }
+    for (size_t i = 0; i < s->n_objects; i++) {
+        bool is_array = false;
+        if (type_or_element(d, s->objects[i], &is_array) == element && !is_array) {
+            return NULL;
+        }
+    }
+    return status_hint(status_sql(CONSTRAINT, "2BP01",
+                                  "cannot drop type %s[] because type %s requires it", name, name),
+                       "You can drop type %s instead.", name);
+}
+
 struct status *type_drop(struct ddl *d, const PgQuery__DropStmt *s)
 {
     bool is_domain = s->remove_type == PG_QUERY__OBJECT_TYPE__OBJECT_DOMAIN;
@@ -256,7 +287,12 @@ struct status *type_drop(struct ddl *d, const PgQuery__DropStmt *s)
                                           r.name, owner),
                                "You can drop extension %s instead.", owner);
         }
-        const Sherd__V1__TypeDesc *t;
+        bool is_array = false;
+        const Sherd__V1__TypeDesc *t = type_or_element(d, s->objects[i], &is_array);
+        if (is_array) {
+            TRY(drop_array(d, s, r, t));
+            continue;
+        }
         struct status *st = type_ref_find(d, r, NEED_DROP, &t);
         if (status_is(st, STATUS_DENIED)) {
             return st;
@@ -270,7 +306,7 @@ struct status *type_drop(struct ddl *d, const PgQuery__DropStmt *s)
                                           kind, r.name),
                                "You can drop %s %s instead.", kind, r.name);
         }
-        if (st != NULL && s->missing_ok) {
+        if (status_is(st, STATUS_NOT_FOUND) && s->missing_ok) {
             ddl_notice(d, "%s, skipping", st->message);
             status_free(st);
             continue;
