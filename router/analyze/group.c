@@ -9,6 +9,7 @@
 
 #include "analyze/expr/comparable.h"
 #include "analyze/expr/record.h"
+#include "catalog/derived/primary_keys.h"
 #include "sql/array.h"
 #include "analyze/parse/trace.h"
 
@@ -341,6 +342,16 @@ static struct expr *grouping_value(struct select_state *q, const struct grouping
 
 /* ---- expressions above the grouping ---- */
 
+static bool is_grouped(const struct select_state *q, int var)
+{
+    for (int g = 0; g < q->ngroups; g++) {
+        if (q->groups[g]->kind == EXPR_COLUMN && q->groups[g]->index == var && is_common(q, g)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Whether the grouping has all of the table's primary key: then its other columns are decided too.
  */
 static bool key_is_grouped(const struct select_state *q, const struct rel *table)
@@ -359,16 +370,30 @@ static bool key_is_grouped(const struct select_state *q, const struct rel *table
         return false;
     }
     for (size_t i = 0; i < pk->n_columns; i++) {
-        bool found = false;
-        for (int g = 0; g < q->ngroups; g++) {
-            found |= q->groups[g]->kind == EXPR_COLUMN && is_common(q, g) &&
-                     q->groups[g]->index == table->col_vars[pk->columns[i]->ordinal];
-        }
-        if (!found) {
+        if (!is_grouped(q, table->col_vars[pk->columns[i]->ordinal])) {
             return false;
         }
     }
     return true;
+}
+
+/* The same for the system catalog in FROM that has this column, if there is one. */
+static bool catalog_key_is_grouped(const struct select_state *q, int var)
+{
+    for (int i = 0; i < q->sc->nitems; i++) {
+        const struct rel *scan = q->sc->items[i]->rel;
+        if (scan == NULL || scan->kind != REL_SYSTEM || !rel_has_var(scan, var)) {
+            continue;
+        }
+        int key[SYSTEM_KEY_COLUMNS_MAX];
+        int n = system_primary_key(scan->system, key);
+        bool has_all = n > 0;
+        for (int k = 0; k < n; k++) {
+            has_all &= is_grouped(q, scan->vars[key[k]]);
+        }
+        return has_all;
+    }
+    return false;
 }
 
 /* *out_column: what the item calls the column. */
@@ -497,8 +522,10 @@ static struct expr *group_map(void *ctx, const struct expr *e)
         return set->is_grouped ? srf_after_groups(z, q->sc, e) : same;
     }
     const struct var *v = &z->q->vars[e->index];
-    if (v->table != NULL && key_is_grouped(q, v->table)) {
-        trace_key(z, v->table->table);
+    if (v->table != NULL ? key_is_grouped(q, v->table) : catalog_key_is_grouped(q, e->index)) {
+        if (v->table != NULL) {
+            trace_key(z, v->table->table);
+        }
         int group = group_add(q, same);
         for (int i = 0; i < q->sets.n; i++) {
             struct group_set *in = &q->sets.sets[i];
