@@ -19,6 +19,7 @@
 #include "analyze/refused.h"
 #include "base/check.h"
 #include "catalog/covering.h"
+#include "catalog/mentions.h"
 #include "catalog/routine.h"
 #include "ddl/index/index_sharding.h"
 #include "ddl/partition/inherit.h"
@@ -257,20 +258,39 @@ static struct status *find_referenced_key(struct ddl *d, const Sherd__V1__TableD
     return NULL;
 }
 
+static bool has_constraint_named(const Sherd__V1__TableDesc *t, const char *name,
+                                 const Sherd__V1__ConstraintDesc *except)
+{
+    bool has = false;
+    for (size_t i = 0; i < t->n_constraints; i++) {
+        has |= t->constraints[i] != except && strcmp(t->constraints[i]->name, name) == 0;
+    }
+    for (size_t i = 0; i < t->n_indexes; i++) {
+        has |= t->indexes[i]->constraint && strcmp(t->indexes[i]->name, name) == 0;
+    }
+    return has;
+}
+
 static struct status *constraint_name_free(const Sherd__V1__TableDesc *t,
                                            const Sherd__V1__ConstraintDesc *k)
 {
-    bool is_taken = false;
-    for (size_t i = 0; i < t->n_constraints; i++) {
-        is_taken |= t->constraints[i] != k && strcmp(t->constraints[i]->name, k->name) == 0;
+    return has_constraint_named(t, k->name, k)
+               ? status_sql(ALREADY_EXISTS, "42710",
+                            "constraint \"%s\" for relation \"%s\" already exists", k->name, t->name)
+               : NULL;
+}
+
+/* Whether t or another table of its schema has a constraint of this name. */
+static bool is_taken_in_schema(struct ddl *d, const Sherd__V1__TableDesc *t, const char *name)
+{
+    bool is_taken = has_constraint_named(t, name, NULL);
+    struct mentioners all = objects_named(d->catalog, d->a, name);
+    for (int i = 0; i < all.n; i++) {
+        const Sherd__V1__TableDesc *other = hit_table(&all.v[i]);
+        is_taken |= other != NULL && other->id != t->id && other->schema_id == t->schema_id &&
+                    has_constraint_named(other, name, NULL);
     }
-    for (size_t i = 0; i < t->n_indexes; i++) {
-        is_taken |= t->indexes[i]->constraint && strcmp(t->indexes[i]->name, k->name) == 0;
-    }
-    return is_taken ? status_sql(ALREADY_EXISTS, "42710",
-                                 "constraint \"%s\" for relation \"%s\" already exists", k->name,
-                                 t->name)
-                    : NULL;
+    return is_taken;
 }
 
 /* "t_a_b_fkey", with a number when there is one. */
@@ -286,13 +306,9 @@ static char *constraint_name(struct ddl *d, const Sherd__V1__TableDesc *t, const
         char *name = arena_printf(
             d->a, "%.*s%s%.*s_%s", (int)type_text_prefix(slice_make(t->name, tl)), t->name,
             cl > 0 ? "_" : "", (int)type_text_prefix(slice_make(columns, cl)), columns, last);
-        Sherd__V1__ConstraintDesc k = SHERD__V1__CONSTRAINT_DESC__INIT;
-        k.name = name;
-        struct status *st = constraint_name_free(t, &k);
-        if (st == NULL) {
+        if (!is_taken_in_schema(d, t, name)) {
             return name;
         }
-        status_free(st);
     }
 }
 
