@@ -6,6 +6,7 @@
 #include "catalog/names.h"
 #include "print.h"
 #include "catalog/routine.h"
+#include "analyze/expr/user_operators.h"
 
 #include <ctype.h>
 
@@ -283,12 +284,33 @@ struct term term_unspread(struct printer *p, struct term t)
 
 /* ---- others ---- */
 
+/* A key stores a user's cast x::t as f(x)::t (key_bind_casts()). Returns that x, or NULL. */
+static const PgQuery__Node *bound_cast_operand(struct printer *p, const PgQuery__TypeCast *c,
+                                               type_oid type)
+{
+    if (c->arg->node_case != PG_QUERY__NODE__NODE_FUNC_CALL || c->arg->func_call->n_args != 1) {
+        return NULL;
+    }
+    const PgQuery__Node *operand = c->arg->func_call->args[0];
+    const struct trace_note *call = trace_find(p->trace, c->arg->func_call);
+    const struct trace_note *from = trace_find(p->trace, operand);
+    if (call == NULL || call->func == NULL || call->func->routine_id == 0 || from == NULL) {
+        return NULL;
+    }
+    const Sherd__V1__RoutineDesc *f = user_cast_function(p->env, from->type, type);
+    return f != NULL && f->id == call->func->routine_id ? operand : NULL;
+}
+
 static struct term cast(struct printer *p, const PgQuery__TypeCast *c)
 {
     type_oid type = 0, domain = 0;
     int32_t typmod = -1;
     if (status_consume(typename_declared(p->z, c->type_name, &type, &typmod, &domain))) {
         return term_lost(p);
+    }
+    const PgQuery__Node *operand = domain == 0 ? bound_cast_operand(p, c, type) : NULL;
+    if (operand != NULL) {
+        return term_cast(p, print_term(p, operand), type, typmod);
     }
     bool is_array =
         c->arg->node_case == PG_QUERY__NODE__NODE_A_ARRAY_EXPR && type_element(type) != 0;

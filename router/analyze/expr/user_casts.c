@@ -45,6 +45,16 @@ const Sherd__V1__RoutineDesc *user_cast_find(const struct plan_env *env, type_oi
     return s.count == 1 ? s.found : NULL;
 }
 
+const Sherd__V1__RoutineDesc *user_cast_function(const struct plan_env *env, type_oid from,
+                                                 type_oid to)
+{
+    const Sherd__V1__RoutineDesc *cast = user_cast_find(env, from, to, CAST_EXPLICIT);
+    const Sherd__V1__RoutineDesc *f =
+        cast != NULL ? catalog_routine_by_id(env->catalog, cast->cast->function_id) : NULL;
+    type_oid inputs[ROUTINE_ARGS_MAX];
+    return f != NULL && routine_input_types(f, inputs) == 1 && inputs[0] == from ? f : NULL;
+}
+
 bool can_cast(const struct plan_env *env, type_oid from, type_oid to, enum cast_context context)
 {
     return cast_exists(from, to, context) || user_cast_find(env, from, to, context) != NULL;

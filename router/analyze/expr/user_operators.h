@@ -39,6 +39,9 @@ struct status *user_operator_any(struct analyzer *z, const char *name, struct ex
 /* The user's cast between the types that may be used in this context, or NULL. */
 const Sherd__V1__RoutineDesc *user_cast_find(const struct plan_env *env, type_oid from, type_oid to,
                                              enum cast_context context);
+/* The function of that cast, if it is a user's that takes just a value of the type `from`. Else NULL. */
+const Sherd__V1__RoutineDesc *user_cast_function(const struct plan_env *env, type_oid from,
+                                                 type_oid to);
 /* cast_exists(), with users' casts. */
 bool can_cast(const struct plan_env *env, type_oid from, type_oid to, enum cast_context context);
 struct status *user_cast(struct analyzer *z, const Sherd__V1__RoutineDesc *cast, struct expr *e,

@@ -22,6 +22,7 @@ static struct status *analyze_part(struct ddl *d, const Sherd__V1__TableDesc *t,
         return status_sql(INVALID, "42P17", "functions in %s must be marked IMMUTABLE", what);
     }
     TRY(execute_check_constants(&d->x->env, *out));
+    TRY(key_bind_casts(d, t, &n));
     TRY(expr_text(d, t->name, n, out_sql));
     TRY(literals_fix(d, t, (*out)->type, out_sql));
     return index_routines_check(d, t, n, *out_sql);

@@ -3,6 +3,8 @@
 
 #include "reindex.h"
 
+#include "analyze/expr/user_operators.h"
+#include "analyze/parse/parse_tree.h"
 #include "analyze/parse/trace.h"
 #include "analyze/routine/index_code.h"
 #include "catalog/mentions.h"
@@ -10,6 +12,7 @@
 #include "catalog/routine_uses.h"
 #include "ddl/routine/routine.h"
 #include "ddl/search/search.h"
+#include "ddl/table/alter.h"
 #include "metadata/catalog_reads.h"
 #include "sql/sql_json.h"
 
@@ -55,7 +58,71 @@ static bool has_no_namesake(struct ddl *d, const Sherd__V1__RoutineDesc *r)
     return routines_named(&d->x->env, d->a, r->schema_id, r->name).n == 1;
 }
 
-/* A cast is found by its types, so one that is created or dropped later would change the key. */
+struct cast_binding {
+    struct ddl *d;
+    const struct trace *trace;
+};
+
+static PgQuery__Node *call_node(struct ddl *d, const Sherd__V1__RoutineDesc *f, PgQuery__Node *arg)
+{
+    PgQuery__Node *n = ARENA_NEW(d->a, PgQuery__Node);
+    PgQuery__FuncCall *call = ARENA_NEW(d->a, PgQuery__FuncCall);
+    pg_query__node__init(n);
+    pg_query__func_call__init(call);
+    n->node_case = PG_QUERY__NODE__NODE_FUNC_CALL;
+    n->func_call = call;
+    call->funcformat = PG_QUERY__COERCION_FORM__COERCE_EXPLICIT_CALL;
+    call->location = -1;
+    call->funcname = ARENA_ARRAY(d->a, PgQuery__Node *, 2);
+    call->funcname[call->n_funcname++] = name_node(d, schema_name(d->catalog, f->schema_id));
+    call->funcname[call->n_funcname++] = name_node(d, f->name);
+    call->args = ARENA_NEW(d->a, PgQuery__Node *);
+    call->args[call->n_args++] = arg;
+    return n;
+}
+
+static struct status *bind_cast(ProtobufCMessage *m, void *ctx)
+{
+    const struct cast_binding *b = ctx;
+    PgQuery__Node *n = (PgQuery__Node *)m;
+    if (m->descriptor != &pg_query__node__descriptor ||
+        n->node_case != PG_QUERY__NODE__NODE_TYPE_CAST) {
+        return NULL;
+    }
+    const struct trace_note *from = trace_find(b->trace, n->type_cast->arg);
+    const struct trace_note *to = trace_find(b->trace, n);
+    /* The call of a domain's value might find another overload. */
+    if (from == NULL || to == NULL || from->e->domain != 0) {
+        return NULL;
+    }
+    const Sherd__V1__RoutineDesc *f = user_cast_function(&b->d->x->env, from->type, to->type);
+    if (f != NULL) {
+        n->type_cast->arg = call_node(b->d, f, n->type_cast->arg);
+    }
+    return NULL;
+}
+
+struct status *key_bind_casts(struct ddl *d, const Sherd__V1__TableDesc *table,
+                              PgQuery__Node **io_key)
+{
+    if (catalog_routines_stamp(d->catalog) == 0) {
+        return NULL;
+    }
+    struct plan_env env = d->x->env;
+    struct expr *e = NULL;
+    PgQuery__Node *copy = NULL;
+    env.trace = trace_new(d->a, 0);
+    TRY(pb_copy(*io_key, d->a, (void **)&copy));
+    TRY(analyze_table_node(d->f, &env, table, copy, "index expression", d->a, &e));
+    if (env.trace->casts == NULL) {
+        return NULL;
+    }
+    *io_key = copy;
+    return tree_each(&copy->base, bind_cast, &(struct cast_binding){d, env.trace});
+}
+
+/* A cast that is not bound is found by its types, so one that is created or dropped later would change
+ * the key. */
 static struct status *refuse_user_casts(struct ddl *d, const Sherd__V1__TableDesc *t,
                                         const PgQuery__Node *key)
 {
@@ -67,8 +134,8 @@ static struct status *refuse_user_casts(struct ddl *d, const Sherd__V1__TableDes
                ? NULL
                : status_hint(
                      status_new(UNSUPPORTED,
-                                "a user's cast cannot be used in an index or a partition key"),
-                     "Call the function of the cast instead.");
+                                "this user's cast cannot be used in an index or a partition key"),
+                     "Write the cast explicitly, or call its function.");
 }
 
 struct status *key_is_immutable(struct ddl *d, const Sherd__V1__TableDesc *table,

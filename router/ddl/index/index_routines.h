@@ -4,6 +4,11 @@
 
 #include "ddl/ddl.h"
 
+/* Binds the users' casts that a new key writes to their functions, so that no later CREATE or DROP CAST
+ * changes the key: x::t becomes f(x)::t. *io_key may be replaced by a copy in the statement's arena. */
+struct status *key_bind_casts(struct ddl *d, const Sherd__V1__TableDesc *table,
+                              PgQuery__Node **io_key) STATUS_MUST_CHECK;
+
 /* For a new key and its bound text. 42P17 if it calls a function that visibly cannot run sealed. */
 struct status *index_routines_check(struct ddl *d, const Sherd__V1__TableDesc *table,
                                     const PgQuery__Node *key, const char *sql) STATUS_MUST_CHECK;

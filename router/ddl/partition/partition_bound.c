@@ -134,6 +134,7 @@ static struct status *add_key_column(struct ddl *d, Sherd__V1__TableDesc *t,
         c->attnum = as.attnum;
         c->sql = arena_strdup(d->a, quote_name(d->a, as.name));
     } else {
+        TRY(key_bind_casts(d, t, &def->expr));
         TRY(expr_text(d, t->name, def->expr, &c->sql));
         TRY(literals_fix(d, t, e->type, &c->sql));
         TRY(index_routines_check(d, t, def->expr, c->sql));
