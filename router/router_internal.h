@@ -102,6 +102,7 @@ struct router {
         *m_errors, *m_replays, *m_replays_failed, *m_open, *m_logins_refused, *m_sessions_lost,
         *m_early_pages, *m_reservation_waits;
     struct rights_history *rights_history; /* session/past_rights.c */
+    int64_t reloaded_us;                   /* of the last pg_reload_conf(), by the wall clock; or 0 */
 };
 
 /*

@@ -104,6 +104,7 @@
       "point_send")                                                                                \
     X(BOX, 0, "", 0, 'p', 123, "box_in", 124, "box_out", 2484, "box_recv", 2485, "box_send")       \
     X(XID, 0, "", 0, 'p', 50, "xidin", 51, "xidout", 2440, "xidrecv", 2441, "xidsend")             \
+    X(CID, 0, "", 0, 'p', 52, "cidin", 53, "cidout", 2442, "cidrecv", 2443, "cidsend")             \
     X(XID8, 10053, "xid8_ops", 5067, 'p', 5070, "xid8in", 5081, "xid8out", 5082, "xid8recv", 5083, \
       "xid8send")                                                                                  \
     X(PG_SNAPSHOT, 0, "", 0, 'x', 5055, "pg_snapshot_in", 5056, "pg_snapshot_out", 5057,           \

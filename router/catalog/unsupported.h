@@ -17,36 +17,32 @@
 
 /* clang-format off */
 #define UNSUPPORTED_NAMES(U) \
-    U("pg_copy_logical_replication_slot pg_get_replication_slots pg_stat_*_replication_slot pg_ls_logical* " \
-      "pg_ls_replslotdir", "idle_replication_slot_timeout", "", \
-      "Slots are not copied, and have no files or counters. The views pg_replication_slots and sherd_slots show them.") \
+    U("pg_copy_logical_replication_slot pg_get_replication_slots pg_stat_*_replication_slot", \
+      "idle_replication_slot_timeout", "", \
+      "Slots are not copied, and have no counters. The views pg_replication_slots and sherd_slots show them.") \
     U("pg_*physical_replication_slot pg_sync_replication_slots pg_*replication_origin* " \
-      "pg_stat_*subscription* pg_stat_get_wal_receiver pg_stat_get_wal_senders " \
-      "pg_promote pg_log_standby_snapshot pg_wal_replay_* pg_get_wal_replay_pause_state " \
-      "pg_stat_get_recovery_prefetch", \
-      "debug_logical_replication_streaming hot_standby_feedback log_recovery_conflict_waits " \
-      "log_replication_commands max_active_replication_origins max_*_per_subscription max_standby_* primary_slot_name " \
+      "pg_stat_*subscription* pg_stat_get_wal_senders " \
+      "pg_promote pg_log_standby_snapshot pg_wal_replay_*", \
+      "debug_logical_replication_streaming log_recovery_conflict_waits " \
+      "log_replication_commands max_active_replication_origins max_*_per_subscription primary_slot_name " \
       "sync_replication_slots synchronized_standby_slots wal_receiver_* wal_retrieve_retry_interval", "", \
       "Shards are replicated by Raft, and there are no physical slots. The views sherd_nodes and " \
       "sherd_shards show the replicas. For a standby cluster, use \"sherd standby\".") \
     U("pg_backup_start pg_backup_stop pg_create_restore_point", \
       "archive_cleanup_command archive_library recovery_* restore_command", "", \
       "Use BACKUP and RESTORE, which can restore to a point in time.") \
-    U("pg_switch_wal pg_*walfile_name* pg_*wal_summar* pg_get_wal_resource_managers pg_control_* pg_stat_get_wal " \
+    U("pg_switch_wal pg_split_walfile_name pg_*wal_summar* pg_get_wal_resource_managers pg_stat_get_wal " \
       "pg_ls_summariesdir pg_stat_get_backend_wal", \
-      "bgwriter_* checkpoint_* full_page_writes log_checkpoints m*_wal_size wal_block_size wal_buffers " \
-      "wal_consistency_checking wal_decode_buffer_size wal_init_zero wal_keep_size wal_log_hints wal_recycle " \
-      "wal_summary_keep_time wal_sync_method wal_writer_*", "", \
-      "Each shard has a Raft log, and there are no WAL files and no control file. " \
+      "wal_consistency_checking wal_decode_buffer_size wal_init_zero wal_recycle wal_summary_keep_time", "", \
+      "Each shard has a Raft log, and there are no WAL files. " \
       "The metrics of a node describe its log and its checkpoints.") \
     U("pg_last_committed_xact pg_xact_commit_timestamp* pg_get_multixact_members", "", "", \
       "Rows do not store the IDs of transactions. Keep now() or pg_current_xact_id() in a column.") \
-    U("pg_safe_snapshot_blocking_pids", "max_locks_per_transaction max_pred_locks_*", "", \
+    U("pg_safe_snapshot_blocking_pids", "max_pred_locks_per_page max_pred_locks_per_relation", "", \
       "There are no predicate locks and no lock table of a fixed size. pg_blocking_pids() tells who holds up a session.") \
     U("brin_*summarize_* gin_clean_pending_list pg_column_toast_chunk_id pg_indexam_progress_phasename", \
-      "allow_in_place_tablespaces autovacuum_vacuum_cost_* autovacuum_vacuum_insert_* autovacuum_work_mem " \
-      "autovacuum_vacuum_max_threshold autovacuum_worker_slots file_copy_method " \
-      "data_sync_retry file_extend_method ignore_* log_autovacuum_min_duration segment_size zero_damaged_pages", "", \
+      "allow_in_place_tablespaces autovacuum_vacuum_max_threshold autovacuum_worker_slots file_copy_method " \
+      "data_sync_retry file_extend_method ignore_* zero_damaged_pages", "", \
       "Rows and index entries are stored in a key-value store, which has no pages, no TOAST and no vacuum.") \
     U("pg_ls_dir pg_ls_logdir pg_read_file pg_read_binary_file pg_stat_file pg_rotate_logfile", "", "", \
       "SQL cannot read the files of a node. The console shows its log.") \
@@ -57,11 +53,11 @@
       "pg_config pg_file_settings pg_hba_file_rules pg_ident_file_mappings", \
       "A node is configured by sherd.yaml, which also has the rules for logins and the folder of certificates.") \
     U("", "bonjour* gss_accept_delegation krb_*", "", "Bonjour, GSSAPI and Kerberos are not supported.") \
-    U("", "event_source log_connections log_destination log_disconnections log_file* log_hostname log_line_prefix " \
+    U("", "event_source log_destination log_file* log_line_prefix " \
       "log_lock_failures log_rotation_* log_startup_progress_interval log_truncate_on_rotation syslog_*", "", \
       "The log of a node is configured by logger.yaml, and logins are recorded in the audit log.") \
-    U("pg_get_shmem_allocations* pg_numa_available pg_*_backend_memory_contexts pg_stat_*_slru", \
-      "commit_timestamp_buffers dynamic_shared_memory_type huge_page* max_files_per_process max_notify_queue_pages " \
+    U("pg_get_shmem_allocations* pg_numa_available pg_*_backend_memory_contexts pg_stat_reset_slru", \
+      "commit_timestamp_buffers dynamic_shared_memory_type huge_page_size huge_pages_status max_files_per_process max_notify_queue_pages " \
       "min_dynamic_shared_memory multixact_*_buffers notify_buffers remove_temp_files_after_crash restart_after_crash " \
       "num_os_semaphores send_abort_* serializable_buffers shared_memory_* *transaction_buffers", \
       "pg_backend_memory_contexts pg_shmem_allocations*", \
@@ -72,13 +68,11 @@
       "dynamic_library_path extension_control_path jit_*_support jit_dump_bitcode jit_provider " \
       "output_plugin_libraries", "", \
       "A node loads no libraries and compiles no queries. pg_available_extensions lists what is built in.") \
-    U("pg_stat_get_activity pg_stat_get_backend_subxact pg_stat_get_bgwriter_* pg_stat_get_buf_alloc " \
+    U("pg_stat_get_activity pg_stat_get_backend_subxact " \
       "pg_stat_get_checkpointer_* pg_stat_get_db_conflict_logicalslot pg_stat_get_io pg_get_wait_events " \
       "pg_prepared_statement pg_prepared_xact pg_timezone_abbrevs_*", "", "", \
       "Read the system view that PostgreSQL builds on this function, such as pg_stat_activity.") \
-    U("pg_stat_get_blocks_* pg_stat_get_db_blk_* pg_stat_get_db_active_time pg_stat_get_db_idle_in_transaction_time " \
-      "pg_stat_get_db_session_time pg_stat_get_db_checksum_last_failure pg_stat_get_db_sessions_* " \
-      "pg_stat_get_function_* pg_stat_get_lastscan pg_stat_get_tuples_newpage_updated pg_stat_get_xact_* " \
+    U("pg_stat_get_lastscan pg_stat_get_*tuples_newpage_updated " \
       "pg_stat_get_backend_io pg_stat_get_db_parallel_workers_* pg_stat_get_total_*_time pg_stat_reset_backend_stats " \
       "pg_stat_have_stats pg_stat_reset_shared pg_stat_reset_single_function_counters", "", "", \
       "These figures are not collected. See pg_stat_statements and the metrics of the nodes.") \
@@ -93,7 +87,7 @@
       "bytea_larger bytea_smaller record_larger record_smaller xmlconcat2", "", "", \
       "The built-in aggregate is not made of functions. Call it, or write a transition function in SQL.") \
     U("in_range bt*equalimage btoidvectorcmp btrecordimagecmp gin_cmp_tslexeme gin_compare_jsonb hash_aclitem* " \
-      "gist_translate_cmptype_common hashbool* hashbytea* hashdate* hashxid* timestamptz_hash* " \
+      "gist_translate_cmptype_common hashbool* hashbytea* hashcid* hashdate* hashxid* timestamptz_hash* " \
       "spg_poly_quad_compress oidvectoreq oidvectorne oidvectorl* oidvectorg*", "", "", \
       "It supports an operator class of PostgreSQL. Use the comparison operators.") \
     U("*_to_xmlschema *_to_xml_and_xmlschema", "", "", \

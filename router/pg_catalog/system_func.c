@@ -387,16 +387,35 @@ static struct status *fn_current_address(struct call *q)
                  : no_relation(q, 0);
 }
 
+/* Whether it is a system column, or a column of a system relation. */
+static bool is_column_without_sequence(struct call *q, const struct relation *r, struct slice name)
+{
+    const struct system_table *system = system_table_shaped(&q->x->env, r->system);
+    static const char *const of_all[] = {"cmax", "cmin", "ctid", "tableoid", "xmax", "xmin"};
+    bool is = false;
+    for (size_t i = 0; i < sizeof(of_all) / sizeof(*of_all); i++) {
+        is |= slice_eq(name, slice_str(of_all[i]));
+    }
+    for (int i = 0; system != NULL && i < system->ncols; i++) {
+        is |= slice_eq(name, slice_str(system->cols[i].name));
+    }
+    return is;
+}
+
 static struct status *fn_serial_sequence(struct call *q)
 {
     struct relation r;
     bool found;
     TRY(find_text(q, 0, &r, &found));
-    if (!found || r.table == NULL || r.index != NULL) {
-        return no_relation(q, 0);
+    if (!found) {
+        TRY(to_regclass(q, true)); /* A composite type is a relation too. */
+        return fn_null(q);
     }
     struct slice name = datum_slice(&q->args[1]);
-    for (size_t i = 0; i < r.table->n_columns; i++) {
+    if (r.index != NULL || r.sequence != NULL || is_column_without_sequence(q, &r, name)) {
+        return fn_null(q);
+    }
+    for (size_t i = 0; r.table != NULL && i < r.table->n_columns; i++) {
         const Sherd__V1__ColumnDesc *c = r.table->columns[i];
         if (!column_is_visible(r.table, c) || !slice_eq(name, slice_str(c->name))) {
             continue;
@@ -411,7 +430,7 @@ static struct status *fn_serial_sequence(struct call *q)
         return NULL;
     }
     return status_sql(NOT_FOUND, "42703", "column \"%.*s\" of relation \"%s\" does not exist",
-                      (int)name.len, (const char *)name.data, r.table->name);
+                      (int)name.len, (const char *)name.data, relation_name(&r));
 }
 
 /* ---- comments ---- */
@@ -707,6 +726,22 @@ static struct status *fn_tablespace_size(struct call *q)
 
 /* ---- sessions ---- */
 
+/* When the node started, or when pg_reload_conf() last reached it. */
+static struct status *fn_load_time(struct call *q)
+{
+    const struct router *r = q->x->env.router;
+    *q->out = datum_int((r->reloaded_us != 0 ? r->reloaded_us : r->started_us) - EPOCH_2000_US);
+    return NULL;
+}
+
+/* The number that IDENTIFY_SYSTEM gives. */
+static struct status *fn_system_identifier(struct call *q)
+{
+    uint64_t id = site_cluster_id(q->x->env.router);
+    *q->out = id != 0 ? datum_int((int64_t)(id & INT64_MAX)) : DATUM_NULL;
+    return NULL;
+}
+
 /* So many seconds, for an interval, or until a time. */
 static struct status *fn_sleep(struct call *q)
 {
@@ -761,6 +796,7 @@ static const struct {
     {"pg_client_encoding", fn_utf8},
     {"pg_collation_is_visible", fn_true},
     {"pg_column_is_updatable", fn_column_is_updatable},
+    {"pg_conf_load_time", fn_load_time},
     {"pg_conversion_is_visible", fn_true},
     {"pg_database_size", fn_database_size},
     {"pg_describe_object", call_describe_object},
@@ -851,6 +887,7 @@ static const struct {
     {"sherd_extension_path", call_extension_path},
     {"sherd_pin_plan", call_pin_plan},
     {"sherd_remove_extension", call_remove_extension},
+    {"sherd_system_identifier", fn_system_identifier},
     {"sherd_unpin_plan", call_unpin_plan},
     {"shobj_description", fn_description},
     {"suppress_redundant_updates_trigger", call_trigger_function},

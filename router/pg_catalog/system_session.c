@@ -320,7 +320,7 @@ static const char *preset_type(const char *value)
     if (strcmp(value, "on") == 0 || strcmp(value, "off") == 0) {
         return "bool";
     }
-    if (value[0] == '\0' || value[strspn(value, "0123456789.")] != '\0') {
+    if (value[0] == '\0' || value[strspn(value, "-0123456789.")] != '\0') {
         return "string";
     }
     return strchr(value, '.') != NULL ? "real" : "integer";

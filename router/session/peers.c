@@ -367,6 +367,7 @@ static struct status *answer_on_loop(struct fiber *f, struct router *r, void *ar
     struct visit *v = arg;
     const Sherd__V1__ObserveRequest *q = v->request;
     if (q->what == SHERD__V1__OBSERVE__OBSERVE_RELOAD) {
+        r->reloaded_us = loop_wall_us(r->loop);
         LIST_FOREACH(it, &r->sessions)
         {
             LIST_ITEM(it, struct session, link)->identity.reload_at = q->revision;

@@ -27,6 +27,19 @@
 #define OF_BACKEND(Q, id, name, type, column) \
     Q(id, "pg_stat_get_backend_" name, SCALAR, STABLE, T(type), ARGS(T(INT4)), \
       "SELECT " column " FROM pg_catalog.pg_stat_activity WHERE pid = $1")
+#define OF_WRITER(Q, id, name, type, column) \
+    Q(id, "pg_stat_get_" name, SCALAR, STABLE, T(type), ARGS(), "SELECT " column " FROM pg_catalog.pg_stat_bgwriter")
+/* A figure of a table or a function that is not collected. Its view shows NULL or has no row. */
+#define NOT_COLLECTED(Q, id, name, volatility, type) \
+    Q(id, "pg_stat_get_" name, SCALAR, volatility, T(type), ARGS(T(OID)), "SELECT NULL::" #type)
+#define NO_FILES "SELECT * FROM pg_catalog.pg_ls_waldir()"
+/* The name and the offset that a position would have in a WAL of timeline 1 with segments of 16 MB. Before
+ * version 17, the first position of a segment is counted to the segment before it. */
+#define WAL_FILE(more_columns) \
+    "SELECT pg_catalog.upper('00000001' || pg_catalog.lpad(pg_catalog.to_hex(segment / 256), 8, '0') || " \
+    "pg_catalog.lpad(pg_catalog.to_hex(segment % 256), 8, '0')) AS file_name" more_columns \
+    " FROM pg_catalog.pg_wal_lsn_diff($1, '0/0') lsn, LATERAL (SELECT pg_catalog.div(lsn - " \
+    "(pg_catalog.current_setting('server_version_num')::int4 < 170000)::int4, 16777216)::int8 AS segment) s"
 /* Temporary files have no names, so those of a session count as one. */
 #define TEMPORARY_FILES \
     "SELECT 'pgsql_tmp' || pid AS name, temp_bytes AS size, NULL::timestamptz AS modification " \
@@ -90,6 +103,36 @@
     OF_DATABASE(Q, 1943, "xact_rollback", INT8, "xact_rollback") \
     OF_DATABASE(Q, 1941, "numbackends", INT4, "numbackends") \
     OF_DATABASE(Q, 3074, "stat_reset_time", TIMESTAMPTZ, "stats_reset") \
+    OF_DATABASE(Q, 2844, "blk_read_time", FLOAT8, "blk_read_time") \
+    OF_DATABASE(Q, 2845, "blk_write_time", FLOAT8, "blk_write_time") \
+    OF_DATABASE(Q, 6185, "session_time", FLOAT8, "session_time") \
+    OF_DATABASE(Q, 6186, "active_time", FLOAT8, "active_time") \
+    OF_DATABASE(Q, 6187, "idle_in_transaction_time", FLOAT8, "idle_in_transaction_time") \
+    OF_DATABASE(Q, 6189, "sessions_abandoned", INT8, "sessions_abandoned") \
+    OF_DATABASE(Q, 6190, "sessions_fatal", INT8, "sessions_fatal") \
+    OF_DATABASE(Q, 6191, "sessions_killed", INT8, "sessions_killed") \
+    OF_DATABASE(Q, 3428, "checksum_last_failure", TIMESTAMPTZ, "checksum_last_failure") \
+    OF_WRITER(Q, 2772, "bgwriter_buf_written_clean", INT8, "buffers_clean") \
+    OF_WRITER(Q, 2773, "bgwriter_maxwritten_clean", INT8, "maxwritten_clean") \
+    OF_WRITER(Q, 3075, "bgwriter_stat_reset_time", TIMESTAMPTZ, "stats_reset") \
+    OF_WRITER(Q, 2859, "buf_alloc", INT8, "buffers_alloc") \
+    NOT_COLLECTED(Q, 1934, "blocks_fetched", STABLE, INT8) \
+    NOT_COLLECTED(Q, 1935, "blocks_hit", STABLE, INT8) \
+    NOT_COLLECTED(Q, 2978, "function_calls", STABLE, INT8) \
+    NOT_COLLECTED(Q, 2979, "function_total_time", STABLE, FLOAT8) \
+    NOT_COLLECTED(Q, 2980, "function_self_time", STABLE, FLOAT8) \
+    NOT_COLLECTED(Q, 3037, "xact_numscans", VOLATILE, INT8) \
+    NOT_COLLECTED(Q, 3038, "xact_tuples_returned", VOLATILE, INT8) \
+    NOT_COLLECTED(Q, 3039, "xact_tuples_fetched", VOLATILE, INT8) \
+    NOT_COLLECTED(Q, 3040, "xact_tuples_inserted", VOLATILE, INT8) \
+    NOT_COLLECTED(Q, 3041, "xact_tuples_updated", VOLATILE, INT8) \
+    NOT_COLLECTED(Q, 3042, "xact_tuples_deleted", VOLATILE, INT8) \
+    NOT_COLLECTED(Q, 3043, "xact_tuples_hot_updated", VOLATILE, INT8) \
+    NOT_COLLECTED(Q, 3044, "xact_blocks_fetched", VOLATILE, INT8) \
+    NOT_COLLECTED(Q, 3045, "xact_blocks_hit", VOLATILE, INT8) \
+    NOT_COLLECTED(Q, 3046, "xact_function_calls", VOLATILE, INT8) \
+    NOT_COLLECTED(Q, 3047, "xact_function_total_time", VOLATILE, FLOAT8) \
+    NOT_COLLECTED(Q, 3048, "xact_function_self_time", VOLATILE, FLOAT8) \
     OF_CONFLICTS(Q, 3065, "tablespace", "confl_tablespace") \
     OF_CONFLICTS(Q, 3066, "lock", "confl_lock") \
     OF_CONFLICTS(Q, 3067, "snapshot", "confl_snapshot") \
@@ -113,7 +156,35 @@
     Q(3195, "pg_stat_get_archiver", SCALAR, STABLE, T(RECORD), ARGS(), "TABLE pg_catalog.pg_stat_archiver") \
     Q(5029, "pg_ls_tmpdir", SET, VOLATILE, T(RECORD), ARGS(), TEMPORARY_FILES) \
     Q(5030, "pg_ls_tmpdir", SET, VOLATILE, T(RECORD), ARGS(T(OID)), TEMPORARY_FILES " AND $1 = 1663") \
-    Q(5031, "pg_ls_archive_statusdir", SET, VOLATILE, T(RECORD), ARGS(), "SELECT * FROM pg_catalog.pg_ls_waldir()") \
+    Q(5031, "pg_ls_archive_statusdir", SET, VOLATILE, T(RECORD), ARGS(), NO_FILES) \
+    Q(6270, "pg_ls_logicalsnapdir", SET, VOLATILE, T(RECORD), ARGS(), NO_FILES) \
+    Q(6271, "pg_ls_logicalmapdir", SET, VOLATILE, T(RECORD), ARGS(), NO_FILES) \
+    Q(6272, "pg_ls_replslotdir", SET, VOLATILE, T(RECORD), ARGS(T(TEXT)), NO_FILES) \
+    Q(2306, "pg_stat_get_slru", SET, STABLE, T(RECORD), ARGS(), "TABLE pg_catalog.pg_stat_slru") \
+    Q(6248, "pg_stat_get_recovery_prefetch", SET, VOLATILE, T(RECORD), ARGS(), "TABLE pg_catalog.pg_stat_recovery_prefetch") \
+    Q(3317, "pg_stat_get_wal_receiver", SCALAR, STABLE, T(RECORD), ARGS(), "TABLE pg_catalog.pg_stat_wal_receiver") \
+    Q(1137, "pg_get_wal_replay_pause_state", SCALAR, VOLATILE, T(TEXT), ARGS(), "SELECT 'not paused'::text") \
+    Q(2851, "pg_walfile_name", SCALAR, STABLE, T(TEXT), ARGS(T(PG_LSN)), WAL_FILE("")) \
+    Q(2850, "pg_walfile_name_offset", SCALAR, STABLE, T(RECORD), ARGS(T(PG_LSN)), \
+      WAL_FILE(", (lsn % 16777216)::int4 AS file_offset")) \
+    Q(3441, "pg_control_system", SCALAR, VOLATILE, T(RECORD), ARGS(), \
+      "SELECT NULL::int4 AS pg_control_version, NULL::int4 AS catalog_version_no, " \
+      "pg_catalog.sherd_system_identifier() AS system_identifier, NULL::timestamptz AS pg_control_last_modified") \
+    Q(3442, "pg_control_checkpoint", SCALAR, VOLATILE, T(RECORD), ARGS(), \
+      "SELECT NULL::pg_lsn AS checkpoint_lsn, NULL::pg_lsn AS redo_lsn, NULL::text AS redo_wal_file, 1 AS timeline_id, " \
+      "1 AS prev_timeline_id, false AS full_page_writes, NULL::text AS next_xid, NULL::oid AS next_oid, " \
+      "NULL::xid AS next_multixact_id, NULL::xid AS next_multi_offset, NULL::xid AS oldest_xid, " \
+      "NULL::oid AS oldest_xid_dbid, NULL::xid AS oldest_active_xid, NULL::xid AS oldest_multi_xid, " \
+      "NULL::oid AS oldest_multi_dbid, NULL::xid AS oldest_commit_ts_xid, NULL::xid AS newest_commit_ts_xid, " \
+      "NULL::timestamptz AS checkpoint_time") \
+    Q(3443, "pg_control_recovery", SCALAR, VOLATILE, T(RECORD), ARGS(), \
+      "SELECT NULL::pg_lsn AS min_recovery_end_lsn, NULL::int4 AS min_recovery_end_timeline, " \
+      "NULL::pg_lsn AS backup_start_lsn, NULL::pg_lsn AS backup_end_lsn, false AS end_of_backup_record_required") \
+    Q(3444, "pg_control_init", SCALAR, VOLATILE, T(RECORD), ARGS(), \
+      "SELECT NULL::int4 AS max_data_alignment, 8192 AS database_block_size, 131072 AS blocks_per_segment, " \
+      "8192 AS wal_block_size, 16777216 AS bytes_per_wal_segment, 64 AS max_identifier_length, " \
+      "32 AS max_index_columns, NULL::int4 AS max_toast_chunk_size, 2048 AS large_object_chunk_size, " \
+      "true AS float8_pass_by_value, 1 AS data_page_checksum_version") \
     Q(2556, "pg_tablespace_databases", SET, STABLE, T(OID), ARGS(T(OID)), \
       "SELECT oid FROM pg_catalog.pg_database WHERE dattablespace = $1") \
     Q(3084, "pg_extension_update_paths", SET, STABLE, T(RECORD), ARGS(T(NAME)), \
@@ -183,6 +254,8 @@
     F(13320, "sherd_add_extension", NULL, SCALAR, VOLATILE, LATE | NS | STRICT, 0, T(BOOL), ARGS(T(TEXT), T(TEXT_ARRAY), T(BYTEA_ARRAY)), fn_none) \
     F(13321, "sherd_remove_extension", NULL, SCALAR, VOLATILE, LATE | NS | STRICT, 0, T(BOOL), ARGS(T(TEXT)), fn_none) \
     F(13322, "sherd_extension_path", NULL, SCALAR, STABLE, LATE | NS | STRICT, 0, T(TEXT), ARGS(T(NAME), T(TEXT), T(TEXT)), fn_none) \
+    F(13323, "sherd_system_identifier", NULL, SCALAR, STABLE, LATE | NS, 0, T(INT8), ARGS(), fn_none) \
+    F(69, "cideq", "=", SCALAR, IMMUTABLE, LATE | STRICT, 0, T(BOOL), ARGS(T(CID), T(CID)), cmp_i_eq) \
     F(13108, "XMIN", NULL, SCALAR, IMMUTABLE, LATE | STRICT, 0, T(XID), ARGS(T(RECORD)), fn_catalog_row_version)
 /* clang-format on */
 

@@ -45,6 +45,7 @@
     TEXT_FORM(F, OID, "oid", 1798, IMMUTABLE, 0, 1799, IMMUTABLE, 0) \
     TEXT_FORM(F, TID, "tid", 48, IMMUTABLE, 0, 49, IMMUTABLE, 0) \
     TEXT_FORM(F, XID, "xid", 50, IMMUTABLE, 0, 51, IMMUTABLE, 0) \
+    TEXT_FORM(F, CID, "cid", 52, IMMUTABLE, 0, 53, IMMUTABLE, 0) \
     TEXT_FORM(F, OIDVECTOR, "oidvector", 54, IMMUTABLE, 0, 55, IMMUTABLE, 0) \
     TEXT_FORM(F, JSON, "json_", 321, IMMUTABLE, 0, 322, IMMUTABLE, 0) \
     TEXT_FORM(F, XML, "xml_", 2893, STABLE, TZ, 2894, IMMUTABLE, 0) \
@@ -110,6 +111,7 @@
     SUPPORT_ROW(F, 2441, "xidsend", IMMUTABLE, STRICT, BYTEA, fn_any_send, T(XID)) \
     SUPPORT_ROW(F, 2421, "oidvectorsend", IMMUTABLE, STRICT, BYTEA, fn_any_send, T(OIDVECTOR)) \
     SUPPORT_ROW(F, 2899, "xml_send", STABLE, STRICT, BYTEA, fn_any_send, T(XML)) \
+    SUPPORT_ROW(F, 2443, "cidsend", IMMUTABLE, STRICT, BYTEA, fn_any_send, T(CID)) \
     SUPPORT_ROW(F, 5083, "xid8send", IMMUTABLE, STRICT, BYTEA, fn_any_send, T(XID8)) \
     SUPPORT_ROW(F, 2447, "regproceduresend", IMMUTABLE, STRICT, BYTEA, fn_any_send, T(REGPROCEDURE)) \
     SUPPORT_ROW(F, 2449, "regopersend", IMMUTABLE, STRICT, BYTEA, fn_any_send, T(REGOPER)) \

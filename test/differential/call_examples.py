@@ -6,7 +6,7 @@ import re
 UNCALLABLE = re.compile(r"""(\w+(recv|in|out|send))\(\)
     | collated_\w+\(.*  # internal
     | (\w+_trigger(_column)? | pg_event_trigger_table_\w+ | pg_extension_config_dump)\(.*  # only in triggers and scripts
-    | (lo_import | lo_export | pg_conf_load_time)\(.*  # not supported
+    | (lo_import | lo_export)\(.*  # not supported
     | has_(server|foreign_data_wrapper)_privilege\(.*text,\ text\)  # There are no such objects.
     """, re.VERBOSE)
 # The object and the privilege for each has_*_privilege().

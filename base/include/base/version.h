@@ -47,7 +47,9 @@
     X(PENDING_MOVES, 13, "recording moves of rows and key changes in their tables")                \
     X(ROLE_IDS, 13, "referring to a role by its id")                                               \
     X(CLEARED_FIELDS, 13, "removing a dropped field from stored values")                           \
-    X(CATALOG_SNAPSHOTS, 13, "reading the catalog as of a snapshot")
+    X(CATALOG_SNAPSHOTS, 13, "reading the catalog as of a snapshot")                               \
+    X(CID, 13, "the type cid")                                                                     \
+    X(ROW_TYPE_RIGHTS, 13, "a privilege on the row type of a table")
 
 enum version_feature {
 #define X(name, version, text) FEATURE_##name,

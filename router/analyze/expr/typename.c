@@ -19,10 +19,6 @@ static struct status *unknown_type(struct analyzer *z, const PgQuery__TypeName *
     const char *name = name_last(t->names, t->n_names);
     struct status *st = status_sql(NOT_FOUND, "42704", "type \"%s%s%s\" does not exist",
                                    schema != NULL ? schema : "", schema != NULL ? "." : "", name);
-    if (strcmp(name, "cid") == 0 && (schema == NULL || strcmp(schema, "pg_catalog") == 0)) {
-        st = status_hint(st, "sherd lacks this type, because rows do not store the numbers of "
-                             "commands. The type oid has the same values.");
-    }
     return at(z, st, t->location);
 }
 
@@ -145,13 +141,14 @@ static struct status *find_type(struct analyzer *z, const PgQuery__TypeName *t, 
                                      : type_find(standard_domain(schema, name));
     type_oid single = ti == NULL ? 0 : ti->element != 0 ? ti->element : ti->oid;
     /* Earlier releases lacked these, so a user's type of that name goes first. */
-    if ((single == TYPE_CSTRING || single == TYPE_REGOPER || single == TYPE_REGCOLLATION) &&
+    if ((single == TYPE_CSTRING || single == TYPE_REGOPER || single == TYPE_REGCOLLATION ||
+         single == TYPE_CID) &&
         schema == NULL && type_desc_named(z->env, NULL, name, &(bool){false}) != NULL) {
         ti = NULL;
     }
     if (ti != NULL) {
         *out = ti->oid;
-        return NULL;
+        return single == TYPE_CID ? at(z, need_feature(z, FEATURE_CID), t->location) : NULL;
     }
     if ((*out = extension_type(z->env, schema, name)) != 0) {
         extension_needed(z, *out);

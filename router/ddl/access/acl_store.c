@@ -185,7 +185,8 @@ static bool is_needless(struct access_id id, struct acl list)
 /* A first list and a new owner write no common key, so each makes its commit depend on the other. */
 static void rely_on_owner(struct ddl *d, struct access_id id, bool passes_on)
 {
-    id.kind = id.kind == ACL_COLUMN ? ACL_TABLE : id.kind;
+    bool is_row_type = id.kind == ACL_TYPE && catalog_table_by_id(d->catalog, id.object) != NULL;
+    id.kind = id.kind == ACL_COLUMN || is_row_type ? ACL_TABLE : id.kind;
     const char *prefix = id.kind == ACL_TABLE      ? "table/"
                          : id.kind == ACL_SEQUENCE ? "seq/"
                          : id.kind == ACL_SCHEMA   ? "schema/"
@@ -285,6 +286,7 @@ static void forget(struct ddl *d, struct access_id gone)
     }
     if (gone.kind == ACL_TABLE) {
         forget(d, (struct access_id){.kind = ACL_COLUMN, .object = gone.object});
+        forget(d, (struct access_id){.kind = ACL_TYPE, .object = gone.object});
     }
 }
 
@@ -361,6 +363,16 @@ static void pass_on(struct ddl *d, const struct acl_object *old, uint32_t owner)
     acl_put(d, old->id, acl_passed(d->a, acl_get(d->a, d->catalog, old), old->owner, owner));
 }
 
+/* An object without a list must not get one for its former owner meanwhile. */
+static void follow_owner(struct ddl *d, const struct acl_object *old, uint32_t owner)
+{
+    if (catalog_access(d->catalog, old->id) != NULL) {
+        pass_on(d, old, owner);
+    } else {
+        (void)compared_key(d, old->id);
+    }
+}
+
 static void follow_columns(struct ddl *d, const struct acl_object *was, const struct acl_object *is)
 {
     struct access_list l = access_entries(d->catalog, d->a, ACL_COLUMN, is->id.object);
@@ -391,14 +403,17 @@ static void follow_put(struct ddl *d, const struct catalog *next, struct access_
         give_defaults(d, next, &is);
         return;
     }
-    if (was.open != is.open ||
-        (was.owner != is.owner && catalog_access(d->catalog, was.id) != NULL)) {
+    if (was.open != is.open) {
         pass_on(d, &was, is.owner);
     } else if (was.owner != is.owner) {
-        (void)compared_key(d, was.id);
+        follow_owner(d, &was, is.owner);
     }
     if (id.kind == ACL_TABLE) {
         if (was.owner != is.owner) {
+            struct acl_object row_type = acl_of(d->catalog, id.database, ACL_TYPE, id.object);
+            if (row_type.id.kind != 0) {
+                follow_owner(d, &row_type, is.owner);
+            }
             rely_on_owner(d, id, true);
         }
         follow_columns(d, &was, &is);

@@ -10,6 +10,7 @@
 #include "ddl/large/statements.h"
 #include "ddl/routine/routine.h"
 #include "ddl/type/type.h"
+#include "router_internal.h"
 
 #define O(x) PG_QUERY__OBJECT_TYPE__OBJECT_##x
 
@@ -277,7 +278,12 @@ static struct status *on_type(const struct granting *g, const PgQuery__Node *n)
         return status_hint(status_sql(INVALID, "0LP01", "cannot set privileges of array types"),
                            "Set the privileges of the element type instead.");
     }
-    TRY(type_ref_find(g->d, ref, NEED_NOTHING, &t)); /* change() opens it. */
+    if (t != NULL && catalog_table_by_id(env->catalog, t->id) != NULL) {
+        TRY(open_qualifier(g->d, ref.schema));
+        TRY(version_need(meta_version(g->d->router->meta), FEATURE_ROW_TYPE_RIGHTS));
+    } else {
+        TRY(type_ref_find(g->d, ref, NEED_NOTHING, &t)); /* change() opens it. */
+    }
     if (g->s->objtype == O(DOMAIN) && t->kind != SHERD__V1__TYPE_KIND__TYPE_KIND_DOMAIN) {
         return status_sql(INVALID, "42809", "\"%s\" is not a domain", t->name);
     }

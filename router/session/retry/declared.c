@@ -137,7 +137,7 @@ static const struct function_rule function_rules[] = {
     {"sherd_cron_next", READS}, {"sherd_current_of", RESTORED}, {"sherd_extension_path", READS},
     {"sherd_pin_plan", ONCE},
     {"sherd_remove_extension", ONCE},
-    {"sherd_snapshot", VARIES}, {"sherd_transaction_id", VARIES},
+    {"sherd_snapshot", VARIES}, {"sherd_system_identifier", READS}, {"sherd_transaction_id", VARIES},
     {"sherd_transaction_status", VARIES}, {"sherd_unblock", ONCE}, {"sherd_unpin_plan", ONCE},
     {"shobj_description", READS}, {"suppress_redundant_updates_trigger", READS},
     {"system_user", READS_HERE}, {"table_to_xml", READS},

@@ -56,6 +56,7 @@
     X(VARBIT, 1562, 1563, "varbit", "bit varying", 'V', true, -1, 'i', false, BYTES, bit)          \
     X(TID, 27, 1010, "tid", "tid", 'U', false, 6, 's', false, BYTES, tid)                          \
     X(XID, 28, 1011, "xid", "xid", 'U', false, 4, 'i', false, UINT4, oid)                          \
+    X(CID, 29, 1012, "cid", "cid", 'U', false, 4, 'i', false, UINT4, oid)                          \
     X(XID8, 5069, 271, "xid8", "xid8", 'U', false, 8, 'd', false, BYTES, xid8)                     \
     X(PG_SNAPSHOT, 5038, 5039, "pg_snapshot", "pg_snapshot", 'U', false, -1, 'd', false, BYTES,    \
       snapshot)                                                                                    \

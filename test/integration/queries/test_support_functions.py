@@ -20,7 +20,7 @@ FUNCTIONS = """
         SELECT amproc FROM pg_amproc UNION SELECT unnest(ARRAY[typinput, typoutput, typsend, typmodin, typmodout]) FROM pg_type
         UNION SELECT unnest(ARRAY[rngcanonical, rngsubdiff]) FROM pg_range
         UNION SELECT unnest(ARRAY[aggtransfn, aggfinalfn, aggcombinefn, aggminvtransfn]) FROM pg_aggregate)"""
-VALUES = {**SAMPLES, "char": ["a", "Z"], "cstring": ["a"],
+VALUES = {**SAMPLES, "char": ["a", "Z"], "cid": ["1", "4294967295"], "cstring": ["a"],
           "_cstring": ["{3}", "{8,2}", "{32767,2}", "{0}", "{x}", "{}", "{NULL}", "{1,2,3,4}"],
           "_float8": ["{0,0,0}", "{1,2,0}", "{3,7.5,0.7}"], "_int8": ["{0,0}", "{3,10}"], "oidvector": ["1 2"], "int2vector": ["1 2"],
           "regproc": ["now"], "regprocedure": ["lower(text)"], "regcollation": ['"C"', "unicode"], "regconfig": ["simple"],

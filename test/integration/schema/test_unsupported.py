@@ -24,7 +24,6 @@ MISSING_TYPES = {
     "Only code in C has such values": "fdw_handler index_am_handler language_handler table_am_handler tsm_handler pg_ddl_command",
     "They are stored forms of PostgreSQL's indexes": "gtsvector pg_brin_bloom_summary pg_brin_minmax_multi_summary",
     "They are stored forms of PostgreSQL's catalogs, and have no input": "pg_node_tree pg_ndistinct pg_dependencies pg_mcv_list",
-    "Rows do not store the numbers of commands": "cid",
     "An array cannot have arrays as its elements": "_int2vector _oidvector",
 }
 ABSENT = "'{" + ",".join(" ".join(MISSING_TYPES.values()).split()) + "}'::regtype[]::oid[]"
@@ -144,7 +143,6 @@ def databases_count_what_happens(c):
 
 def gaps_name_a_way_out(c):
     with session(c.port) as w:
-        expect("oid" in error_of(w, "SELECT '{1}'::cid[]")["H"], "the hint is missing")
         w.rows("CREATE TABLE plots (area box, spot point)")
         for index in "gist (area)", "spgist (spot)", "gist (area box_ops)":
             refusal = error_of(w, f"CREATE INDEX ON plots USING {index}")
