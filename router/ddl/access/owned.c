@@ -316,11 +316,12 @@ struct status *owned_leave_temporary_schemas(struct ddl *d, uint32_t role)
 struct status *owned_refuse_drop(struct ddl *d, const Sherd__V1__RoleDesc *r)
 {
     struct reasons why = {.d = d, .role = r->oid};
-    bool has_temporary = false;
+    bool is_on_other_node = false; /* one of its temporary objects */
     for (const struct owned *x = owned_by(d, 0, r->oid); x != NULL; x = x->next) {
         struct acl_object o = owned_object(d, x);
         const Sherd__V1__SchemaDesc *schema = catalog_schema_by_id(d->catalog, x->schema);
-        has_temporary |= schema != NULL && schema->temp_node != 0;
+        is_on_other_node |= schema != NULL && schema->temp_node != 0 &&
+                            schema->temp_node != router_node_id(d->router);
         reason(&why, "owner of", &o);
     }
     struct access_list l = access_entries(d->catalog, d->a, 0, r->oid);
@@ -349,7 +350,7 @@ struct status *owned_refuse_drop(struct ddl *d, const Sherd__V1__RoleDesc *r)
             status_sql(CONSTRAINT, "2BP01",
                        "role \"%s\" cannot be dropped because some objects depend on it", r->name),
             "%.*s", (int)why.text.len, (const char *)why.text.data);
-        if (has_temporary) {
+        if (is_on_other_node) {
             st = status_hint(st,
                              "Temporary objects stay until their session ends, or until its node "
                              "returns if that is down. DROP OWNED BY %s in their database drops "

@@ -357,7 +357,6 @@ def surprises_warn(one, _):
     for sql, text in (("CREATE VIEW wide AS SELECT *, xmin AS v FROM mixed", None), ("SELECT xmin FROM mixed", None),
                       ("SELECT (v).b LIKE 'x%', (v).b || (v).c FROM holder", None), ("SELECT hashtext(b) FROM mixed", None),
                       ("CREATE TABLE folded (v citext COLLATE blind, w text UNIQUE); CREATE INDEX ON folded (v)", None),
-                      ("CREATE INDEX ON refers (u) WHERE n = '(named)'::boss", None),
                       ("CREATE INDEX ON refers (u) WHERE r = 'mixed'::regclass", None),
                       ("ALTER PUBLICATION few SET (publish = 'insert')", None),
                       ("ALTER PUBLICATION few SET (publish = 'insert, delete')", b"has left out"),
@@ -374,7 +373,7 @@ def surprises_warn(one, _):
                 "SELECT (v).a LIKE 'x%' FROM holder", "TABLE pg_type FOR UPDATE", "SELECT FROM pg_tables FOR SHARE",
                 "ALTER TABLE part ADD t text COLLATE blind", "CREATE TABLE keyed (v citext COLLATE blind PRIMARY KEY)",
                 "CREATE UNIQUE INDEX ON folded (v)", "ALTER TABLE folded ADD UNIQUE (v) DEFERRABLE",
-                "ALTER TABLE folded ALTER w TYPE citext COLLATE blind"):
+                "ALTER TABLE folded ALTER w TYPE citext COLLATE blind", "CREATE INDEX ON refers (u) WHERE n = '(named)'::boss"):
         refuses(one, sql, "0A000")
     refuses(one, "SELECT (v).b < (v).c FROM holder", "42P22")
     refuses(one, "CREATE DATABASE odd TEMPLATE template0 LOCALE 'English_Nowhere.1252'", "42809")
