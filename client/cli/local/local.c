@@ -562,7 +562,13 @@ static bool is_answering(const struct cluster *c, int number)
     return !status_consume(st);
 }
 
-/* Does SQL through this node work? NULL: yes. */
+static bool is_refused_login(const struct status *st)
+{
+    return status_is(st, STATUS_DENIED);
+}
+
+/* Does SQL through this node work? NULL: yes. A node that refuses the login serves too, because it judges logins
+ * by the metadata group's roles. */
 static struct status *try_sql(const struct cluster *c, int number)
 {
     char endpoint[64];
@@ -570,6 +576,7 @@ static struct status *try_sql(const struct cluster *c, int number)
     struct sherd_options o = SHERD_OPTIONS_INIT;
     o.endpoints = endpoint;
     o.connect_timeout_ms = ATTEMPT_MS;
+    o.password = getenv("SHERD_PASSWORD");
     sherd_connection *db = NULL;
     sherd_error *e = certs_connect_sql(o, &db);
     if (e == NULL) {
@@ -579,7 +586,12 @@ static struct status *try_sql(const struct cluster *c, int number)
         e = sherd_execute_statement(db, &s, NULL);
     }
     sherd_disconnect(db);
-    return (struct status *)e;
+    struct status *st = (struct status *)e;
+    if (is_refused_login(st)) {
+        status_free(st);
+        return NULL;
+    }
+    return st;
 }
 
 /* Any node will do, because one that is drained or being removed accepts no session. */
@@ -595,18 +607,25 @@ static struct status *try_sql_anywhere(const struct cluster *c)
     return st;
 }
 
-/* What the cluster says of itself, from the first node that answers; NULL when none does. */
-static Sherd__V1__MetaStatusReply *ask_cluster(const struct cluster *c, struct arena *a)
+struct cluster_answer {
+    const Sherd__V1__MetaStatusReply *status; /* NULL if no node has told it */
+    bool is_refused;                          /* because a node has refused the login */
+};
+
+/* What the cluster says of itself, from the first node that answers. */
+static struct cluster_answer ask_cluster(const struct cluster *c, struct arena *a)
 {
-    for (int i = 0; i < c->node_count; i++) {
-        Sherd__V1__MetaStatusReply *reply = NULL;
-        if (is_running(&c->nodes[i]) &&
-            !status_consume(
-                cluster_status(LOOPBACK, port_of(c, i + 1, PORT_GRPC), ATTEMPT_MS, a, &reply))) {
-            return reply;
+    struct cluster_answer answer = {};
+    for (int i = 0; answer.status == NULL && i < c->node_count; i++) {
+        if (is_running(&c->nodes[i])) {
+            Sherd__V1__MetaStatusReply *reply = NULL;
+            struct status *st =
+                cluster_status(LOOPBACK, port_of(c, i + 1, PORT_GRPC), ATTEMPT_MS, a, &reply);
+            answer.is_refused |= is_refused_login(st);
+            answer.status = status_consume(st) ? NULL : reply;
         }
     }
-    return NULL;
+    return answer;
 }
 
 static const Sherd__V1__NodeStatus *node_in(const Sherd__V1__MetaStatusReply *r, int number)
@@ -628,7 +647,7 @@ static bool is_leaving(const struct cluster *c, int number, const struct status 
         return false;
     }
     struct arena *a = arena_create(0);
-    const Sherd__V1__NodeStatus *s = node_in(ask_cluster(c, a), number);
+    const Sherd__V1__NodeStatus *s = node_in(ask_cluster(c, a).status, number);
     bool is_so = s != NULL && s->node->state == SHERD__V1__NODE_STATE__NODE_DRAINING;
     arena_destroy(a);
     return is_so;
@@ -726,7 +745,8 @@ static void cell(struct table *t, const char *fmt, ...)
 static void show(const struct cluster *c)
 {
     struct arena *a = arena_create(0);
-    const Sherd__V1__MetaStatusReply *r = ask_cluster(c, a);
+    struct cluster_answer answer = ask_cluster(c, a);
+    const Sherd__V1__MetaStatusReply *r = answer.status;
     static const struct table_format format = {0};
     struct table *t = table_create(&format, stdout);
     static const char *titles[] = {"node", "state", "pid",    "sql",  "grpc",
@@ -760,7 +780,9 @@ static void show(const struct cluster *c)
     }
     table_finish(t, false);
     if (r == NULL) {
-        printf("The cluster does not answer.\n");
+        puts(answer.is_refused
+                 ? "To see the shards, set SHERD_PASSWORD to the password of role sherd."
+                 : "The cluster does not answer.");
     }
     arena_destroy(a);
 }

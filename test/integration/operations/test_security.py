@@ -330,6 +330,18 @@ def rules_and_the_port_of_the_sdk():
         expect(s.stop() == 0, s.text())
 
 
+def local_cluster_with_passwords():
+    """`sherd local` starts nodes that refuse its own login."""
+    with Cluster(1) as c:
+        query(c.connect(1), "ALTER ROLE sherd PASSWORD 'secret'")
+        c.cli("local", "down", "--dir", c.dir)
+        expect_text(sherd("local", "up", "--dir", c.dir, SHERDD_SQL_AUTH="scram"), "is up.")
+        fails("password", connect, c.port, "sherd")
+        query(connect(c.port, "sherd", password="secret"), "SELECT 1")
+        for password in "secret", "wrong":
+            expect_text(sherd("local", "up", "--dir", c.dir, SHERD_PASSWORD=password), "is up already")
+
+
 def check_config(s, code):
     r = subprocess.run([SHERDD, "--check-config", s.config()], capture_output=True, text=True, timeout=60)
     expect((r.returncode != 0) == (code != 0), r.stdout + r.stderr)
@@ -444,4 +456,4 @@ if __name__ == "__main__":
             every_port, direct_tls, nodes_are_who_they_say, passwords_and_certificates, rights_hold_on_all_nodes_at_once,
             a_new_authority_without_a_restart, nodes_with_a_list_reach_each_other, a_node_joins, a_revoked_node_loses_its_links)),
             *((f.__name__, f) for f in (wrong_certificates_and_settings, rules_and_the_port_of_the_sdk, revoked_certificates,
-                                        token_for_metrics))]))
+                                        local_cluster_with_passwords, token_for_metrics))]))
