@@ -15,7 +15,9 @@
 #include "session_internal.h"
 
 #include "analyze/expr/literal_values.h"
+#include "plan/explain_options.h"
 #include "plan/formats.h"
+#include "plan/pnode.h"
 #include "router_internal.h"
 
 #include "analyze/rights.h"
@@ -190,7 +192,9 @@ void plan_cache_put(struct plan_cache *c, const struct plan_env *env, struct sli
                     const type_oid *types, int ntypes, struct plan *p)
 {
     metric_add(c->misses, 1);
-    if (!is_cacheable(env, sql) || plan_reads_clock(p)) {
+    /* Such an EXPLAIN takes parameters after Parse and none in a simple query, but both have one key. */
+    bool is_generic_explain = p->explain != NULL && p->explain->generic_plan;
+    if (!is_cacheable(env, sql) || plan_reads_clock(p) || is_generic_explain) {
         return;
     }
     make_key(&c->scratch, env, sql, types, ntypes);

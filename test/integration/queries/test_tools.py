@@ -129,6 +129,8 @@ def explain_text(ours, theirs):
     def plan(sql):
         return "\n".join(line for line, in ours.rows(f"EXPLAIN {sql}"))
     expect("Index Cond: id = $1" in plan("(GENERIC_PLAN) SELECT * FROM t WHERE id = $1 AND s = $2"), "GENERIC_PLAN")
+    ours.extended(("EXPLAIN (GENERIC_PLAN) SELECT s FROM t WHERE id = $1", 1))
+    expect("Index Cond: id = $1" in plan("(GENERIC_PLAN) SELECT s FROM t WHERE id = $1"), "GENERIC_PLAN after a Parse of the same text")
     refuses(ours, "EXPLAIN SELECT * FROM t WHERE id = $1", "42P02")
     refuses(ours, "EXPLAIN (GENERIC_PLAN, ANALYZE) SELECT 1", "22023")
     refuses(ours, "EXPLAIN (SERIALIZE) SELECT 1", "22023")
