@@ -6,11 +6,13 @@
 #include "base/check.h"
 #include "base/loop/host_clock.h"
 #include "base/store/all.h"
+#include "base/tls.h"
 #include "base/turn.h"
 #include "metadata/by_hand.h"
 #include "metadata/replica_check.h"
 #include "quorum.h"
 #include "rejoin.h"
+#include "router/authority.h"
 #include "router/login_trial.h"
 #include "router/row_key.h"
 #include "scrub.h"
@@ -40,22 +42,37 @@ static struct status *starting(const struct node *n)
         "A majority of the metadata nodes must be up.");
 }
 
-static void describe_load(struct node *n, struct arena *a, bool with_tables,
+/* The role whose privileges decide which keys the caller sees. NULL if no login was checked: the guard then admits
+ * only those who have full access anyway. */
+static const char *reader_name(const struct node *n, const struct rpc_context *caller)
+{
+    bool checks_logins = n->router != NULL || n->is_stopping;
+    return checks_logins && tls_node_of(caller->certified) == 0 ? grpc_caller_name(caller) : NULL;
+}
+
+static void describe_load(struct node *n, const struct rpc_context *caller, bool with_tables,
                           Sherd__V1__MetaStatusReply *r)
 {
     enum { NAMES_MAX = 3 };
+    struct arena *a = caller->arena;
+    const char *reader = reader_name(n, caller);
     bool has_layers = base_map_names(meta_base_map(n->meta), slice_str(""), slice_str(""));
-    if (!with_tables && !has_layers && r->n_hot_spots == 0 && r->n_crossings == 0) {
+    if (reader == NULL && !with_tables && !has_layers && r->n_hot_spots == 0 &&
+        r->n_crossings == 0) {
         return;
     }
     struct catalog_cache *own = n->router == NULL ? catalog_cache_create(n->meta) : NULL;
     struct catalog *c = catalog_current(own != NULL ? own : router_catalog(n->router));
     if (c != NULL) {
-        load_explain_hot_spots(c, a, r);
         load_explain_kept(n->meta, c, a, r);
         if (with_tables) {
             load_list_tables(n->meta, c, a, NAMES_MAX, r);
         }
+        if (reader != NULL) {
+            const Sherd__V1__RoleDesc *role = catalog_role(c, slice_str(reader));
+            load_hide_values(c, role != NULL ? role->oid : ROLE_GONE, r);
+        }
+        load_explain_hot_spots(c, a, r);
         catalog_unref(c);
     }
     if (own != NULL) {
@@ -84,7 +101,7 @@ static struct status *cluster_status(struct fiber *f, struct rpc_context *ctx, c
     fiber_set_deadline(f, deadline);
     TRY(quorum_explain(n, st));
     verdict_add(n, ctx->arena, r);
-    describe_load(n, ctx->arena, q != NULL && q->with_tables, r);
+    describe_load(n, ctx, q != NULL && q->with_tables, r);
     const char *warning = security_warning(n);
     r->warning = arena_strdup(ctx->arena, warning != NULL ? warning : "");
     *out_reply = r;

@@ -128,7 +128,7 @@ struct acl_object acl_of_column(const struct acl_object *table, uint32_t attnum)
 
 struct acl_object acl_of_system(uint32_t database, const struct system_table *t)
 {
-    /* These show passwords' verifiers, or keys of anybody's rows. */
+    /* These show passwords' verifiers, values of anybody's rows, or the whole cluster's activity. */
     static const struct {
         const char *name;
         uint32_t reader;

@@ -170,6 +170,7 @@ static void put_session(const struct console_viewer *v, const struct catalog *c,
     jw_uints(w, "blocked_by", seen->holders, seen->holder_count);
     jw_bool(w, "may_signal", may_signal(v, c, s->role));
     jw_uint(w, "connected_us", is_shown || may_signal(v, c, s->role) ? s->connected_us : 0);
+    jw_uint(w, "query_us", is_shown ? s->query_us : 0);
     jw_text(w, "client", is_shown ? s->client : "");
     jw_text(w, "state", is_shown ? s->state : "hidden");
     jw_text(w, "query", is_shown ? s->query : "<insufficient privilege>");
@@ -213,6 +214,24 @@ void console_put_sessions(struct fiber *f, const struct console_viewer *v, struc
     jw_array_end(w);
 }
 
+/* Whether the reply shows the session, and for a cancel also the statement that is meant. */
+static struct status *check_target(const Sherd__V1__ObserveRequest *q,
+                                   const Sherd__V1__ObserveReply *reply)
+{
+    if (reply == NULL || reply->n_sessions != 1) {
+        return status_new(NOT_FOUND, "session %" PRIu32 " has ended", q->pid);
+    }
+    const Sherd__V1__SessionView *s = reply->sessions[0];
+    if (q->what == SHERD__V1__OBSERVE__OBSERVE_CANCEL &&
+        (strcmp(s->state, "active") != 0 || (q->query_us != 0 && q->query_us != s->query_us))) {
+        return status_new(NOT_FOUND,
+                          "the statement of session %" PRIu32
+                          " had already ended, so nothing was cancelled",
+                          q->pid);
+    }
+    return NULL;
+}
+
 static struct status *send_signal(struct fiber *f, const struct console_viewer *v, uint64_t node_id,
                                   Sherd__V1__ObserveRequest *q)
 {
@@ -225,9 +244,7 @@ static struct status *send_signal(struct fiber *f, const struct console_viewer *
     if (q->pid != 0 && q->connected_us != 0) { /* 0 would match every session */
         TRY(rpc_call(f, r->rpc, node_id, RPC_COORDINATOR_OBSERVE, q, a, (void **)&reply));
     }
-    if (reply == NULL || reply->n_sessions != 1) {
-        return status_new(NOT_FOUND, "session %" PRIu32 " has ended", q->pid);
-    }
+    TRY(check_target(q, reply));
     if (!may_signal(v, console_catalog(r, a), reply->sessions[0]->role)) {
         return status_hint(
             status_new(DENIED, "permission denied to signal session %" PRIu32, q->pid),
@@ -235,25 +252,28 @@ static struct status *send_signal(struct fiber *f, const struct console_viewer *
             "can signal the session of a superuser.");
     }
     q->what = signal;
-    return rpc_call(f, r->rpc, node_id, RPC_COORDINATOR_OBSERVE, q, a, (void **)&reply);
+    TRY(check_target(q, reply)); /* A node of 1.0.0-rc.1 does not compare query_us itself. */
+    TRY(rpc_call(f, r->rpc, node_id, RPC_COORDINATOR_OBSERVE, q, a, (void **)&reply));
+    return check_target(q, reply); /* The reply shows the session as the signal has found it. */
 }
 
-struct status *console_signal(struct fiber *f, const struct console_viewer *v, uint64_t node_id,
-                              uint32_t pid, int64_t connected_us, bool terminates)
+struct status *console_signal(struct fiber *f, const struct console_viewer *v,
+                              const struct console_target *target, bool terminates)
 {
     Sherd__V1__ObserveRequest q = SHERD__V1__OBSERVE_REQUEST__INIT;
     q.what =
         terminates ? SHERD__V1__OBSERVE__OBSERVE_TERMINATE : SHERD__V1__OBSERVE__OBSERVE_CANCEL;
-    q.pid = pid;
-    q.connected_us = connected_us;
+    q.pid = target->pid;
+    q.connected_us = target->connected_us;
+    q.query_us = target->query_us;
     struct audit *log = v->router->audit;
     TRY(audit_admit(log));
-    struct status *st = send_signal(f, v, node_id, &q);
+    struct status *st = send_signal(f, v, target->node_id, &q);
     if (audit_begin(log, "admin")) {
         audit_name(log, "user", v->user);
         audit_name(log, "client", v->client);
         audit_name(log, "call", terminates ? "pg_terminate_backend" : "pg_cancel_backend");
-        audit_number(log, "target", pid);
+        audit_number(log, "target", target->pid);
         audit_outcome(log, st, true);
         audit_end(log, false);
     }

@@ -11,6 +11,7 @@
 #include "api/timestamps.h"
 #include "base/check.h"
 #include "catalog/builtin_ids.h"
+#include "catalog/key_access.h"
 #include "metadata/cluster_time.h"
 #include "metadata/rescue.h"
 #include "sql/datetime.h"
@@ -201,6 +202,7 @@ FILL(sherd_shards)
     FILL_UNUSED(f);
     struct row_maker m;
     rows_begin(&m, x, rows, "pg_catalog", "sherd_shards");
+    uint32_t role = identity_actor(x->env.session, m.c).role;
     struct shard_copies l = shards(x);
     struct table_list t = tables_of(m.c, 0, m.a);
     const char **names = ARENA_ARRAY(m.a, const char *, t.n + 1);
@@ -231,11 +233,11 @@ FILL(sherd_shards)
             }
         }
         put_int(&m, (int64_t)s->shard_id);
-        put_bytes(&m, s->start);
+        put_bytes(&m, key_shown_to(m.c, role, s->start));
         if (s->end.len == 0) {
             put_null(&m);
         } else {
-            put_bytes(&m, s->end);
+            put_bytes(&m, key_shown_to(m.c, role, s->end));
         }
         put_int(&m, (int64_t)s->epoch);
         put_node(&m, s->leader_hint);

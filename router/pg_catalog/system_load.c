@@ -3,12 +3,15 @@
 
 #include "system_internal.h"
 
+#include "api/pb.h"
 #include "base/scoped.h"
 #include "catalog/catalog_names.h"
+#include "catalog/key_access.h"
 #include "catalog/objects.h"
 #include "catalog/table.h"
 #include "exec/write/exclusion.h"
 #include "schema/branches.h"
+#include "session/identity.h"
 #include "sql/codec.h"
 
 #include <inttypes.h>
@@ -125,13 +128,44 @@ void load_explain_kept(struct meta_client *meta, const struct catalog *c, struct
     }
 }
 
+/* ---- keys that a role may not see ---- */
+
+static void hide_in_key(const struct catalog *c, uint32_t role, ProtobufCBinaryData *key)
+{
+    key->len = key_shown_to(c, role, pb_slice(*key)).len;
+}
+
+static void hide_in_shard(const struct catalog *c, uint32_t role, Sherd__V1__ShardDesc *d)
+{
+    if (d != NULL && d->range != NULL) {
+        hide_in_key(c, role, &d->range->start);
+        hide_in_key(c, role, &d->range->end);
+    }
+}
+
+void load_hide_values(const struct catalog *c, uint32_t role, Sherd__V1__MetaStatusReply *status)
+{
+    for (size_t i = 0; i < status->n_shards; i++) {
+        hide_in_shard(c, role, status->shards[i]);
+    }
+    for (size_t i = 0; i < status->n_merges; i++) {
+        hide_in_key(c, role, &status->merges[i]->split_key);
+        hide_in_key(c, role, &status->merges[i]->empty_until);
+        hide_in_shard(c, role, status->merges[i]->right);
+    }
+    for (size_t i = 0; i < status->n_hot_spots; i++) {
+        hide_in_key(c, role, &status->hot_spots[i]->key);
+    }
+}
+
 /* ---- hot spots ---- */
 
 /* "the row (id)=(1)", or "one row" if its key has no values that mean something to a user. */
 static const char *row_text(const struct catalog *c, struct arena *a, const struct key_parts *x)
 {
     const Sherd__V1__IndexDesc *ix = x->index;
-    if (ix->inverted || index_is_exclusion(ix) || (ix->primary && x->table->hidden_primary_key)) {
+    if (x->columns.len == 0 || ix->inverted || index_is_exclusion(ix) ||
+        (ix->primary && x->table->hidden_primary_key)) {
         return "one row";
     }
     struct reader r;
@@ -289,6 +323,7 @@ FILL(sherd_shard_load)
     TRY(meta_status(f, router_meta(x->env.router), x->arena, &status));
     rows_begin(&m, x, rows, "pg_catalog", "sherd_shard_load");
     load_list_tables(router_meta(x->env.router), m.c, x->arena, SIZE_MAX, status);
+    load_hide_values(m.c, identity_actor(x->env.session, m.c).role, status);
     load_explain_hot_spots(m.c, x->arena, status);
     size_t count = status->n_shards;
     struct shard_figures *sorted = ARENA_ARRAY(x->arena, struct shard_figures, count + 1);

@@ -286,7 +286,8 @@ static void answer_sessions(struct router *r, const Sherd__V1__ObserveRequest *q
         if (q->pid != 0 && q->what == SHERD__V1__OBSERVE__OBSERVE_TERMINATE) {
             session_end(s, terminated());
         } else if (q->pid != 0 && q->what == SHERD__V1__OBSERVE__OBSERVE_CANCEL &&
-                   s->running != NULL) {
+                   s->running != NULL &&
+                   (q->query_us == 0 || q->query_us == s->activity.began_us)) {
             fiber_cancel(s->running);
         }
     }

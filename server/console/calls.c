@@ -199,9 +199,23 @@ static struct status *call_viewer(struct fiber *f, struct call *x)
     return NULL;
 }
 
+/* Cancels this login's runs of the editor: those with that name, or all if it is NULL. */
+static void stop_runs(const struct call *x, const char *run)
+{
+    LIST_FOREACH(it, &x->console->work)
+    {
+        struct console_work *other = LIST_ITEM(it, struct console_work, link);
+        if (other->run != NULL && strcmp(other->token, x->token) == 0 &&
+            (run == NULL || strcmp(other->run, run) == 0)) {
+            fiber_cancel(other->fiber);
+        }
+    }
+}
+
 static struct status *call_logout(struct fiber *f, struct call *x)
 {
     (void)f;
+    stop_runs(x, NULL);
     console_logout(x->console->logins, x->token);
     return NULL;
 }
@@ -214,9 +228,11 @@ static struct status *call_sessions(struct fiber *f, struct call *x)
 
 static struct status *call_signal(struct fiber *f, struct call *x)
 {
-    return console_signal(f, &x->viewer, number_field(x, "node"), (uint32_t)number_field(x, "pid"),
-                          (int64_t)number_field(x, "connected_us"),
-                          number_field(x, "terminate") != 0);
+    const struct console_target target = {.node_id = number_field(x, "node"),
+                                          .pid = (uint32_t)number_field(x, "pid"),
+                                          .connected_us = (int64_t)number_field(x, "connected_us"),
+                                          .query_us = (int64_t)number_field(x, "query_us")};
+    return console_signal(f, &x->viewer, &target, number_field(x, "terminate") != 0);
 }
 
 static struct status *call_statements(struct fiber *f, struct call *x)
@@ -262,14 +278,7 @@ static struct status *call_sql(struct fiber *f, struct call *x)
 static struct status *call_stop(struct fiber *f, struct call *x)
 {
     (void)f;
-    LIST_FOREACH(it, &x->console->work)
-    {
-        struct console_work *other = LIST_ITEM(it, struct console_work, link);
-        if (other->run != NULL && strcmp(other->token, x->token) == 0 &&
-            strcmp(other->run, text_field(x, "run", "")) == 0) {
-            fiber_cancel(other->fiber);
-        }
-    }
+    stop_runs(x, text_field(x, "run", ""));
     return NULL;
 }
 
@@ -277,7 +286,8 @@ static struct status *call_stop(struct fiber *f, struct call *x)
 
 static struct status *call_cluster(struct fiber *f, struct call *x)
 {
-    cluster_put_view(f, x->node, number_field(x, "all_shards") != 0, x->arena, x->w);
+    cluster_put_view(f, x->node, x->viewer.role, number_field(x, "all_shards") != 0, x->arena,
+                     x->w);
     return NULL;
 }
 

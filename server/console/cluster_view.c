@@ -670,8 +670,20 @@ static void put_leader_facts(const status_reply *r, struct json_writer *w)
     jw_array_end(w);
 }
 
-void cluster_put_view(struct fiber *f, struct node *n, bool all_shards, struct arena *a,
-                      struct json_writer *w)
+/* Without a router there is no catalog, and the view shows no keys. */
+static void describe_keys(struct node *n, uint32_t role, status_reply *r, struct arena *a)
+{
+    if (console_router(n) == NULL) {
+        return;
+    }
+    struct catalog *c = catalog_current(router_catalog(console_router(n)));
+    load_hide_values(c, role, r);
+    load_explain_hot_spots(c, a, r);
+    catalog_unref(c);
+}
+
+void cluster_put_view(struct fiber *f, struct node *n, uint32_t role, bool all_shards,
+                      struct arena *a, struct json_writer *w)
 {
     struct cluster_view v = gather(f, n, a);
     struct status *problem = v.is_from_leader ? NULL : quorum_check(n);
@@ -687,11 +699,7 @@ void cluster_put_view(struct fiber *f, struct node *n, bool all_shards, struct a
     }
     status_free(problem);
     jw_text(w, "warning", security_warning(n));
-    if (v.status->n_hot_spots > 0 && n->router != NULL) {
-        struct catalog *c = catalog_current(router_catalog(n->router));
-        load_explain_hot_spots(c, a, v.status);
-        catalog_unref(c);
-    }
+    describe_keys(n, role, v.status, a);
     put_verdict(v.status->verdict, w);
     put_leader_facts(v.status, w);
     put_links(v.status, a, w);

@@ -51,9 +51,10 @@ struct status *console_call(struct fiber *f, struct console *c, struct console_w
 
 /* The ids of the nodes that have not been removed, as far as this node knows them. */
 size_t cluster_node_ids(struct node *n, struct arena *a, uint64_t **out);
-/* Nodes, shards and what is wrong. Without `all_shards` only a few notable shards are listed. */
-void cluster_put_view(struct fiber *f, struct node *n, bool all_shards, struct arena *a,
-                      struct json_writer *w);
+/* Nodes, shards and what is wrong. Without `all_shards` only a few notable shards are listed. Keys
+ * show their values only if the role may read their table. */
+void cluster_put_view(struct fiber *f, struct node *n, uint32_t role, bool all_shards,
+                      struct arena *a, struct json_writer *w);
 /* The tables with their sizes. */
 struct console_tables cluster_tables(struct fiber *f, struct node *n, struct router *r,
                                      struct arena *a);

@@ -10,6 +10,7 @@
 #include "links/links.h"
 #include "node_disk.h"
 #include "shard/column_cache.h"
+#include "sql/acl_item.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -256,7 +257,7 @@ static void add_cluster_files(struct fiber *f, const struct growing *g)
     struct json_writer w = {.out = &text};
     g->out->n_node_ids = cluster_node_ids(g->node, g->arena, &g->out->node_ids);
     jw_object(&w, NULL);
-    cluster_put_view(f, g->node, true, g->arena, &w);
+    cluster_put_view(f, g->node, ROLE_FIRST, true, g->arena, &w);
     add_json(g, "status.json", &w);
     if (console_router(g->node) != NULL) {
         jw_object(&w, NULL);

@@ -92,10 +92,16 @@ void console_put_missing(struct json_writer *w, const struct console_answers *al
 
 void console_put_sessions(struct fiber *f, const struct console_viewer *v, struct arena *a,
                           struct json_writer *w);
-/* As pg_cancel_backend() or pg_terminate_backend(). `connected_us` tells the session from a later
- * one with the same pid. */
-struct status *console_signal(struct fiber *f, const struct console_viewer *v, uint64_t node_id,
-                              uint32_t pid, int64_t connected_us,
+struct console_target {
+    uint64_t node_id;
+    uint32_t pid;
+    int64_t connected_us; /* tells the session from a later one with the same pid */
+    int64_t query_us;     /* tells its statement from a later one; 0 if the viewer sees none */
+};
+/* As pg_cancel_backend() or pg_terminate_backend(). NOT_FOUND if the session has ended, or the statement
+ * that was to be cancelled. */
+struct status *console_signal(struct fiber *f, const struct console_viewer *v,
+                              const struct console_target *target,
                               bool terminates) STATUS_MUST_CHECK;
 void console_put_statements(struct fiber *f, const struct console_viewer *v, struct arena *a,
                             struct json_writer *w);

@@ -8,6 +8,9 @@
 
 struct meta_client;
 
+/* Cuts the values off all keys of the status whose tables the role may not read. Call it after load_list_tables(),
+ * which needs whole keys, and before load_explain_hot_spots(). */
+void load_hide_values(const struct catalog *c, uint32_t role, Sherd__V1__MetaStatusReply *status);
 /* Gives each hot spot of the status its message and its hint. */
 void load_explain_hot_spots(const struct catalog *c, struct arena *a,
                             Sherd__V1__MetaStatusReply *status);

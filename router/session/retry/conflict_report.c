@@ -3,7 +3,7 @@
 
 #include "analyze/analyze.h"
 #include "base/scoped.h"
-#include "catalog/acl.h"
+#include "catalog/key_access.h"
 #include "exec/write/exclusion.h"
 #include "schema/schema_txn.h"
 #include "session/identity.h"
@@ -63,13 +63,6 @@ static bool put_key(struct session *s, const struct catalog *c, const Sherd__V1_
 }
 
 /* A key tells of a row, which the role may not be allowed to see. */
-static bool may_see_keys(struct session *s, const struct catalog *c, const Sherd__V1__TableDesc *t)
-{
-    struct actor actor = identity_actor(s, c);
-    return !acl_has_policies(actor, t) &&
-           !status_consume(acl_need(actor, acl_of_table(c, t), RIGHT_SELECT));
-}
-
 static struct status *add_detail(struct session *s, const struct catalog *c,
                                  const Sherd__V1__TableDesc *t, struct status *st)
 {
@@ -84,7 +77,7 @@ static struct status *add_detail(struct session *s, const struct catalog *c,
         buf_printf(&text, "The transaction that committed at timestamp %llu",
                    (unsigned long long)x->commit);
     }
-    if (may_see_keys(s, c, t) && put_key(s, c, t, buf_slice(&x->key), &key)) {
+    if (may_see_keys(identity_actor(s, c), t) && put_key(s, c, t, buf_slice(&x->key), &key)) {
         buf_printf(&text, " wrote key %.*s", (int)key.len, (const char *)key.data);
     } else {
         buf_printf(&text, " wrote a row");

@@ -27,7 +27,7 @@ export async function call(name, fields = {}) {
   const signal = name === 'sql' ? null : AbortSignal.timeout(40000);
   let response;
   try {
-    response = await fetch(`api/${name}`, { method: 'POST', body, headers, signal, keepalive: name === 'stop' });
+    response = await fetch(`api/${name}`, { method: 'POST', body, headers, signal, keepalive: name === 'stop' || name === 'logout' });
   } catch {
     throw new CallError(0, 'this node does not answer', name === 'sql'
       ? 'The statements may have been committed, or may still be running. Check that before you run them again.'

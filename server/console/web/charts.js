@@ -39,6 +39,9 @@ function lineOf({ points, step_ms }, series) {
   });
 }
 
+/** A sample without a neighbour is on no line, and needs a dot. @param {{y: number}[]} line */
+const dotsOf = (line) => line.map((_, i) => (Number.isFinite(line[i - 1]?.y) || Number.isFinite(line[i + 1]?.y) ? 0 : 2));
+
 export class TimeChart {
   /** @param {string} title @param {Series[]} series @param {(n: number) => string} format @param {{isBytes?: boolean}} [options] */
   constructor(title, series, format, { isBytes = false } = {}) {
@@ -89,15 +92,17 @@ export class TimeChart {
     const options = /** @type {const} */ ({ animation: false, maintainAspectRatio: false });
     Object.assign(Chart.defaults.font, { family: getComputedStyle(document.body).fontFamily, size: 11 });
     this.chart ??= new Chart(this.canvas, { type: 'line', data: { datasets: [] }, options });
+    const lines = this.series.map((s) => lineOf(history, s));
     this.chart.data.datasets = this.series.map((s, i) => ({
       label: s.label,
-      data: lineOf(history, s),
+      data: lines[i],
       yAxisID: s.isRight ? 'right' : 'y',
       borderColor: color(s.color),
       backgroundColor: `${color(s.color)}1f`,
       fill: i === 0,
       borderWidth: 1.75,
-      pointRadius: points.length < 3 ? 2 : 0,
+      pointRadius: dotsOf(lines[i]),
+      pointBackgroundColor: color(s.color),
     }));
     this.chart.options = {
       ...options,

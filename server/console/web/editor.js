@@ -6,9 +6,55 @@ import { isPlan, planTree } from './plan.js';
 import { DataTable } from './table.js';
 
 const DRAFT = 'sherd.draft';
+const AUTHOR = 'sherd.draft-author';
+const MAY_HAVE_COMMITTED = /^(40003|08|57P)/;
 
-/** The text that the editor shows when it is opened next. @param {string} sql */
-export const keepDraft = (sql) => sessionStorage.setItem(DRAFT, sql);
+/** The length of the statement at the end of the draft that the editor selects when it is opened next. */
+let addedLength = 0;
+/** For each run that has not ended, a sentence on how it has. @type {Set<Promise<string>>} */
+const endings = new Set();
+
+/** Drops the draft if another role has written it. @param {string} user */
+export function claimDraft(user) {
+  if (sessionStorage.getItem(AUTHOR) !== user) {
+    sessionStorage.removeItem(DRAFT);
+    sessionStorage.setItem(AUTHOR, user);
+  }
+}
+
+/** Puts a statement below the editor's text. It will be selected, so that it runs alone. @param {string} sql */
+export function addToDraft(sql) {
+  const draft = sessionStorage.getItem(DRAFT) ?? '';
+  if (!`\n\n${draft}`.endsWith(`\n\n${sql}`)) {
+    sessionStorage.setItem(DRAFT, draft.trim() === '' ? sql : `${draft}\n\n${sql}`);
+  }
+  addedLength = sql.replaceAll('\r\n', '\n').length; // as a textarea counts
+}
+
+/** It is shown after the login has ended, and so has nothing from the statements. @param {import('./types').Outcome} outcome */
+function endingOf({ error }) {
+  if (error === null) {
+    return 'The last run of the SQL editor has completed, and was not cancelled.';
+  }
+  return MAY_HAVE_COMMITTED.test(error.code) ? 'The last run of the SQL editor was interrupted, and may have been committed.'
+    : `The last run of the SQL editor ${error.code === '57014' ? 'was cancelled' : 'has failed'}. Only what it had committed before stays.`;
+}
+
+/** For the login page: a message that follows each run that is under way to its end. */
+export const runsUnderWay = () => [...endings].map((ending) => {
+  const message = h('p', { class: 'message warning', role: 'status' }, 'A run of the SQL editor is still going on, and may commit.');
+  ending.then((text) => message.replaceChildren(text));
+  return message;
+});
+
+/** @param {Record<string, string | number>} fields */
+function runSql(fields) {
+  const outcome = call('sql', fields);
+  const ending = outcome.then(endingOf, () => 'The last run of the SQL editor got no answer. It may go on, or have been committed.');
+  endings.add(ending);
+  ending.then(() => endings.delete(ending));
+  return outcome;
+}
 
 /** @param {import('./types').Result} result */
 function resultView(result) {
@@ -38,7 +84,7 @@ function outcomeView({ results, result_count: total, notices, error, rolled_back
     total > results.length && h('p', { class: 'note' }, `Not shown: ${plural(total - results.length, 'more result')}.`),
     error && h('p', { class: 'message critical', role: 'alert' }, h('strong', {}, `Error ${error.code}: ${error.message}`),
       [error.detail, error.hint && linkPages(error.hint)].map((text) => text && h('span', { class: 'below' }, text))),
-    error && !wasOpen && total > 0 && !/^(40003|08|57P)/.test(error.code)
+    error && !wasOpen && total > 0 && !MAY_HAVE_COMMITTED.test(error.code)
       && h('p', { class: 'message warning' }, 'The earlier statements of this run were rolled back, except those before a COMMIT.'),
     wasOpen && h('p', { class: 'message warning' }, 'The open transaction was rolled back. Put COMMIT into the same run.')));
 }
@@ -67,7 +113,12 @@ export function createEditor(database) {
     stopButton.hidden = false;
     output.replaceChildren(h('p', { class: 'message', role: 'status' }, 'Running…'));
     try {
-      const outcome = await call('sql', { database, sql: prefix + sql, run: running, single: Number(prefix !== '') });
+      const send = () => runSql({ database, sql: prefix + sql, run: running, single: Number(prefix !== '') });
+      let outcome = await send();
+      if (prefix === 'EXPLAIN ' && outcome.error?.code === '42P02') { // The statement has parameters.
+        prefix = 'EXPLAIN (GENERIC_PLAN) ';
+        outcome = await send();
+      }
       output.replaceChildren(outcomeView(outcome));
       const position = (outcome.error?.position ?? 0) - prefix.length;
       if (position > 0) {
@@ -83,7 +134,15 @@ export function createEditor(database) {
   }
 
   text.value = sessionStorage.getItem(DRAFT) ?? '';
-  text.oninput = () => keepDraft(text.value);
+  if (addedLength > 0) {
+    text.setSelectionRange(text.value.length - addedLength, text.value.length);
+    addedLength = 0;
+    queueMicrotask(() => { // once it is on the page
+      text.focus();
+      text.scrollTop = text.scrollHeight;
+    });
+  }
+  text.oninput = () => sessionStorage.setItem(DRAFT, text.value);
   text.onkeydown = (event) => {
     if (event.key === 'Enter' && (event.ctrlKey || event.metaKey)) {
       event.preventDefault();

@@ -1,6 +1,7 @@
 // The frame of the console: login, navigation, the theme, and refreshing the page that is shown.
 import { call, CallError, forgetToken, hasToken, logIn } from './api.js';
 import { failure, h, route, update } from './dom.js';
+import { claimDraft, runsUnderWay } from './editor.js';
 import { clock } from './format.js';
 import { openLogin, problemOf } from './login.js';
 import { openData } from './page_data.js';
@@ -14,6 +15,7 @@ import { finishSignIn } from './sign_in.js';
 const THEME = 'sherd.theme';
 const LOGGED_OUT = 'sherd.logged-out';
 const REFRESH_MS = 2000;
+const STALE_MS = 10000; // A node that hangs gives no error for much longer.
 
 /** `slow` pages ask for more, and are refreshed less often. */
 const PAGES = [
@@ -74,11 +76,13 @@ function showLogin(refused) {
   navigate = undefined;
   const page = openLogin(start, refused);
   document.title = 'Log in · sherd';
-  document.body.replaceChildren(h('main', { class: 'centered' }, page.content));
+  document.body.replaceChildren(h('main', { class: 'centered' }, h('div', { class: 'stack' }, runsUnderWay(), page.content)));
   show(page, page.refresh, REFRESH_MS);
 }
 
+/** The node cancels the login's runs. The tab forgets the login at once, even if the node does not answer. */
 function logOut() {
+  call('logout').catch(() => undefined); // The login page shows what is wrong with the node.
   sessionStorage.clear();
   sessionStorage.setItem(LOGGED_OUT, '1');
   showLogin();
@@ -90,7 +94,7 @@ function showConsole(viewer, hello) {
   const [menu, title, updated] = [h('nav', { 'aria-label': 'Pages' }), h('h1'), h('span', { class: 'note' })];
   const [alerts, content] = [h('div', { id: 'alerts' }), h('div', { class: 'stack' })];
   const main = h('main', { tabindex: -1 }, h('header', { class: 'page-head' }, title, updated), alerts, content);
-  const leave = () => call('logout').then(logOut, logOut);
+  claimDraft(viewer.user);
   document.body.replaceChildren(
     h('button', { class: 'skip', onclick: () => main.focus() }, 'Skip to the content'),
     h('aside', {},
@@ -98,7 +102,7 @@ function showConsole(viewer, hello) {
       h('p', { class: 'note' }, `${hello.cluster} · node ${hello.node} · ${viewer.version}`), menu,
       h('footer', {}, h('p', { class: 'note' }, 'Logged in as ', h('strong', {}, viewer.user)),
         h('div', { class: 'tools' }, h('button', { id: 'theme', onclick: switchTheme }, 'Light/dark'),
-          h('button', { onclick: leave }, 'Log out')))),
+          h('button', { onclick: logOut }, 'Log out')))),
     main);
 
   navigate = () => {
@@ -115,23 +119,34 @@ function showConsole(viewer, hello) {
     if (hadFocus) {
       main.focus({ preventScroll: true });
     }
+    let updatedAt = 0;
+    /** @param {HTMLElement} reason */
+    function markStale(reason) {
+      if (shown?.page === page) {
+        update(alerts, reason, updatedAt > 0 && h('p', { class: 'message warning', role: 'status' },
+          `The figures on this page are old. They show the cluster at ${clock(updatedAt)}.`));
+        content.classList.add('stale');
+      }
+    }
     show(page, async () => {
+      const overdue = setTimeout(() => markStale(h('p', { class: 'message warning' }, 'This node is slow to answer.')), STALE_MS);
       try {
         const [state] = await Promise.all([call('hello'), page.refresh()]);
         if (shown?.page === page) {
           update(alerts, entry.name !== 'overview' && problemOf(state));
           content.classList.remove('stale');
-          updated.textContent = `Updated ${clock(Date.now())}`;
+          updatedAt = Date.now();
+          updated.textContent = `Updated ${clock(updatedAt)}`;
         }
       } catch (error) {
         if (shown?.page === page && error instanceof CallError && error.http === 401) {
           forgetToken();
           start();
-        } else if (shown?.page === page) {
-          update(alerts, failure(error));
-          content.classList.add('stale');
+        } else {
+          markStale(failure(error));
         }
       }
+      clearTimeout(overdue);
     }, entry.slow ? 2.5 * REFRESH_MS : REFRESH_MS);
   };
   navigate();

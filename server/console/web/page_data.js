@@ -1,7 +1,7 @@
 // Databases, their tables, unused indexes and branches, and the SQL editor.
 import { call } from './api.js';
 import { bar, card, filterBox, h, missingNote, route, update } from './dom.js';
-import { createEditor, keepDraft } from './editor.js';
+import { addToDraft, createEditor } from './editor.js';
 import { bytes, count, identifier, moment, plural, tableName } from './format.js';
 import { DataTable, numbers, texts } from './table.js';
 
@@ -18,7 +18,7 @@ function createTables(database) {
   /** @param {Table} t */
   const browse = (t) => h('a', {
     href: route('data', { database, view: 'sql' }),
-    onclick: () => keepDraft(`SELECT * FROM ${identifier(t.schema)}.${identifier(t.name)} LIMIT 100;`),
+    onclick: () => addToDraft(`SELECT * FROM ${identifier(t.schema)}.${identifier(t.name)} LIMIT 100;`),
   }, tableName(t));
   /** @type {DataTable<Table>} */
   const tables = new DataTable([

@@ -24,7 +24,7 @@ function confirmed(s, terminates) {
   dialog.append(
     h('h2', { id: 'question' }, terminates ? `End session ${s.pid}?` : `Cancel the statement of session ${s.pid}?`),
     h('p', {}, terminates ? `The client of ${s.user} is disconnected, and its open transaction is rolled back.`
-      : `The statement that ${s.user} is running then fails with an error. The session stays connected.`),
+      : `If ${s.user} is still running this statement, it fails with an error. The session stays connected.`),
     h('pre', {}, s.query),
     h('div', { class: 'tools' }, h('button', { autofocus: true, onclick: () => dialog.close() }, 'Leave it'),
       h('button', { class: 'danger', onclick: () => dialog.close('yes') }, terminates ? 'End the session' : 'Cancel the statement')));
@@ -52,9 +52,11 @@ export function openSessions(_viewer, params) {
       return;
     }
     try {
-      await call('signal', { node: s.node, pid: s.pid, connected_us: s.connected_us, terminate: Number(terminates) });
+      await call('signal', { node: s.node, pid: s.pid, connected_us: s.connected_us, query_us: s.query_us,
+        terminate: Number(terminates) });
       update(outcome, h('p', { class: 'message good', role: 'status' },
-        terminates ? `Session ${s.pid} was ended.` : `The statement of session ${s.pid} was cancelled.`));
+        terminates ? `Session ${s.pid} was ended.`
+          : `The cancel has reached the statement of session ${s.pid}, which fails unless it was already committing.`));
       await refresh();
     } catch (error) {
       update(outcome, failure(error));

@@ -2,7 +2,7 @@
 import { call, CallError } from './api.js';
 import { chosenSpan, spanChoice, TimeChart } from './charts.js';
 import { bar, card, empty, facts, failure, filterBox, h, missingNote, route, update } from './dom.js';
-import { keepDraft } from './editor.js';
+import { addToDraft } from './editor.js';
 import { bytes, count, micros, tableName } from './format.js';
 import { planTree } from './plan.js';
 import { DataTable, numbers, texts } from './table.js';
@@ -77,8 +77,8 @@ export function openStatements(viewer) {
   async function choose(s) {
     chosen = keyOf(s);
     const plan = h('div', {}, empty('Planning…'));
-    const edit = h('a', { class: 'button', href: route('data', { database: s.database, view: 'sql' }), onclick: () => keepDraft(s.query) },
-      'Open in the editor');
+    const edit = h('a', { class: 'button', href: route('data', { database: s.database, view: 'sql' }),
+      onclick: () => addToDraft(s.query) }, 'Open in the editor');
     const panel = card('Statement', { id: 'statement', note: 'The plan is made now, for any values of the parameters.', tools: [edit] },
       h('pre', {}, s.query),
       facts([['Role', s.user], ['Database', s.database], ['Calls', count(s.calls)], ['Mean', micros(mean(s))],

@@ -41,7 +41,7 @@ export interface History { missing: number[]; from_ms: number; until_ms: number;
 export interface Session {
   pid: number; node: number; user: string; database: string; application: string; client: string; state: string; query: string;
   blocked_by: number[]; lock: string | null; lock_shard: number; may_signal: boolean; connected_us: number;
-  state_ms: number; transaction_ms: number;
+  query_us: number; state_ms: number; transaction_ms: number;
 }
 export interface Sessions { missing: number[]; total: number; sessions: Session[] }
 

@@ -47,7 +47,7 @@ def only_for_monitors(c):
     query(conn, "SET ROLE visitor")
     try:
         query(conn, "SELECT * FROM sherd_shard_load")
-        expect(False, "anybody may read the keys of hot rows")
+        expect(False, "anybody may read the load of all tables")
     except psycopg2.errors.InsufficientPrivilege:
         pass
 

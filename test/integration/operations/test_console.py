@@ -153,6 +153,31 @@ def slow_query(c, b):
             db.cancel()
 
 
+def late_cancel(c, b):
+    """The statement ends while the dialog is open. Its session then runs another one, or none."""
+    gate, db = c.login(), c.login(node=2)
+    pid = db.get_backend_pid()
+    for is_followed in True, False:
+        query(gate, "SELECT pg_advisory_lock(1), pg_advisory_lock(2)")
+        with ThreadPoolExecutor() as pool:
+            try:
+                shown = pool.submit(query, db, f"SELECT pg_advisory_xact_lock(1) AS shown_{is_followed}")
+                b.click("nav a", "Overview")
+                b.see("#verdict")
+                b.click("nav a", "Sessions")
+                b.see("#sessions tr", f"shown_{is_followed}", "waits")
+                b.click(f"#sessions [aria-label='Cancel the statement of session {pid}']")
+                query(gate, "SELECT pg_advisory_unlock(1)")
+                shown.result(PATIENCE_S)
+                later = pool.submit(query, db, "SELECT pg_advisory_xact_lock(2) AS later") if is_followed else shown
+                await_that(lambda: not is_followed or query(gate, f"SELECT 1 FROM pg_locks WHERE pid = {pid} AND NOT granted"), "it waits")
+                b.click("dialog button", "Cancel the statement")
+                expect_text(b.see("main .message", f"session {pid}"), "nothing was cancelled")
+            finally:
+                query(gate, "SELECT pg_advisory_unlock_all()")
+            later.result(PATIENCE_S)
+
+
 def lock_holder(c, b):
     holder, waiter = c.login(node=2), c.login(node=3)
     pid = holder.get_backend_pid()
@@ -256,6 +281,95 @@ def editor(c, b):
     await_that(lambda: query(db, ASLEEP), "it runs")
     b.click("#editor button", "Stop")
     b.see("#result [role=alert]", "57014")
+    b.type("#editor textarea", "SELECT balance FROM accounts WHERE id = $1")
+    b.click("#editor button", "Explain")
+    b.see("#result .plan", "id = $1")
+
+
+def open_editor(b):
+    b.click("nav a", "Data")
+    b.click(".tabs a", "SQL editor")
+    return b.wait("find('#editor textarea') && [find('#editor textarea').value]")[0]
+
+
+def draft_is_kept(c, b):
+    open_editor(b)
+    b.type("#editor textarea", "DELETE FROM accounts;")
+    for _ in range(2):
+        b.click(".tabs a", "Tables")
+        b.click("#tables a", "accounts")
+        b.click("#editor button", "Run")
+        b.see("#result", "20 rows")
+        text = b.run("find('textarea').value")
+        expect(re.fullmatch(r"DELETE FROM accounts;\n\nSELECT [^;]*accounts[^;]*;", text), text)
+    expect(query(c.login(), "SELECT count(*) FROM accounts") == [(20,)], "the earlier text has run too")
+
+
+def end_of_a_login(c, b):
+    """Neither a run nor the editor's text outlives it unseen."""
+    db = c.login()
+    open_editor(b)
+    b.type("#editor textarea", "INSERT INTO accounts SELECT 99, 0 FROM pg_sleep(1000) -- PASSWORD 'secret'")
+    b.click("#editor button", "Run")
+    await_that(lambda: query(db, ASLEEP), "it runs")
+    b.click("aside button", "Log out")
+    try:
+        b.see(".centered [role=status]", "was cancelled")
+        expect(not query(db, ASLEEP), "it goes on")
+    finally:
+        query(db, f"SELECT pg_cancel_backend(pid) FROM ({ASLEEP}) s")
+        log_in(b, "watcher")
+    expect(open_editor(b) == "", "the text of a role that has logged out")
+    b.type("#editor textarea", "SELECT 'mine'")
+    for user, text in ("watcher", "SELECT 'mine'"), ("root", ""):
+        b.run("fetch('api/logout', {method: 'POST', headers: {Authorization: `Bearer ${sessionStorage['sherd.token']}`}}).then(() => 0)")
+        log_in(b, user)
+        expect(open_editor(b) == text, f"the text that {user} finds after a login has expired")
+
+
+def lone_samples(c, b):
+    """The node's answer is replaced on its way into the page."""
+    b.click("nav a", "Sessions")
+    b.see("#blockers")
+    b.run("""window.realFetch = fetch;
+        window.fetch = async (url, options) => {
+            const response = await realFetch(url, options);
+            if (url !== 'api/history') return response;
+            const history = await response.json();
+            history.points = [null, 5, null, 6, 7, null, 8].map((us, i) => (
+                {time_ms: history.until_ms - (7 - i) * history.step_ms, median_us: us, p99_us: us}));
+            return Response.json(history);
+        }; 0""")
+    try:
+        b.click("nav a", "Overview")
+        dots = b.wait("""Chart.getChart(find('[aria-label^=Latency] canvas'))?.getDatasetMeta(0).data
+            .filter((point) => !point.skip).map((point) => point.options.radius > 0)""")
+        expect(dots == [True, False, False, True], f"the samples that have a dot: {dots}")
+    finally:
+        b.run("window.fetch = realFetch; 0")
+
+
+def keys_of_shards(c, b):
+    """A key shows its values only to a role that can read its table."""
+    db, value = c.login(), "diagnosis"
+    where = ("-p", c.port + 1, "--certs", c.certs)
+    query(db, "CREATE SCHEMA clinic; CREATE TABLE clinic.patients (name text PRIMARY KEY)")
+    (shard,), = await_that(lambda: query(db, "SELECT shard_id FROM sherd_table_shards WHERE tablename = 'patients'"), "its shard")
+    sherd("shard", "split", shard, "--at", f"table clinic.patients ('{value}')", *where)
+
+    def showing(user):
+        with contextlib.closing(c.login(user, password=PASSWORDS[user])) as own:
+            keys = query(own, "SELECT encode(start_key, 'hex'), encode(end_key, 'hex') FROM sherd_shards")
+        status = sherd("status", "--json", *where, SHERD_USER=user, SHERD_PASSWORD=PASSWORDS[user])
+        console = api(c, user).call("cluster", all_shards=1)
+        return [value.encode().hex() in str(keys), value.encode().hex() in status, value in str(console)]
+
+    await_that(lambda: all(showing("root")), "a superuser sees the key")
+    for change, is_shown in (("SELECT", False), ("GRANT SELECT ON clinic.patients TO watcher", False),
+                             ("GRANT USAGE ON SCHEMA clinic TO watcher", True),
+                             ("ALTER TABLE clinic.patients ENABLE ROW LEVEL SECURITY", False), ("DROP SCHEMA clinic CASCADE", False)):
+        query(db, change)
+        expect((seen := showing("watcher")) == [is_shown] * 3, f"SQL, sherd status and the console after {change}: {seen}")
 
 
 def operations(c, b):
@@ -434,6 +548,20 @@ def without_passwords(c, b):
             expect(first.stop(seconds=PATIENCE_S) == 0, first.text())
 
 
+def old_figures(c, b):
+    """A node of its own, which dies while it serves the page."""
+    with Server(values={"sql.auth": "trust"}) as node:
+        node.start(PATIENCE_S)
+        b.open(f"http://127.0.0.1:{node.ports['http']}/")
+        try:
+            b.see("#verdict", "All is well")
+            node.process.kill()
+            b.see("#alerts", "does not answer", "The figures on this page are old")
+            expect("All is well" not in b.run("document.body.innerText"), "the verdict stays")
+        finally:
+            b.open(f"https://127.0.0.1:{c.port + 3}/")
+
+
 def bounds(c, b):
     """Neither statements nor bodies that never end keep other calls out."""
     db, root = c.login(), api(c, "root")
@@ -471,7 +599,7 @@ def work_under_way(c, b):
         query(db, "CREATE TABLE hits (id int PRIMARY KEY, page text); INSERT INTO hits SELECT g, 'p' FROM generate_series(1, 500) g")
         b.open(f"http://127.0.0.1:{first.ports['http']}/")
         try:
-            see_hot_spot(b, db)
+            see_hot_spot(b, first, db)
             see_job_progress(b, first)
             see_move(b, first)
         finally:
@@ -495,11 +623,17 @@ def under_load(db, sql, pause_s):
         loading.result()
 
 
-def see_hot_spot(b, db):
+def see_hot_spot(b, server, db):
     with under_load(db, "SELECT 1 FROM hits WHERE id = 7 AND md5(repeat(page, 200000)) = ''", 0), within_three_clicks(b):
         b.see(".findings li", "(hits) is a hot spot", "(id)=(7)")
         b.click(".findings a", "Show the shard")
         b.see("#shard .warning", "(id)=(7)")
+        query(monitor := server.connect(), "CREATE USER watcher IN ROLE pg_monitor; SET ROLE watcher")
+        console = Api(server.ports["http"]).login("watcher")
+        for look in (lambda: query(monitor, "SELECT hot_spot FROM sherd_shard_load WHERE hot_spot LIKE '%row%'"),
+                     lambda: [spot for spot in console.call("cluster")["hot_spots"] if "row" in spot["message"]],
+                     lambda: re.findall("busy.*row.*", sherd("status", "-p", server.ports["grpc"], SHERD_USER="watcher"))):
+            expect_text(str(await_that(look, "the hot spot")), "on one row of table")
 
 
 def see_job_progress(b, server):
@@ -611,8 +745,9 @@ def nothing_from_elsewhere(c, b):
     expect(not [url for url in b.requests if not re.match(r"https?://127\.0\.0\.1:", url)], str(set(b.requests)))
 
 
-CASES = [all_is_well, manual_pages, slow_query, lock_holder, waits_and_conflicts, hot_shard, names_stay_text, editor, operations,
-         keyboard_and_theme, ten_thousand_shards, hidden_tab, privileges, renewed_certificate, without_passwords, bounds, work_under_way,
+CASES = [all_is_well, manual_pages, slow_query, late_cancel, lock_holder, waits_and_conflicts, hot_shard, names_stay_text, editor,
+         draft_is_kept, end_of_a_login, operations, keyboard_and_theme, ten_thousand_shards, lone_samples, hidden_tab, keys_of_shards,
+         privileges, renewed_certificate, without_passwords, old_figures, bounds, work_under_way,
          dead_node, lost_majority, bundle, history_survives, nothing_from_elsewhere]
 
 if __name__ == "__main__":
