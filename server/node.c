@@ -28,6 +28,7 @@
 #include "base/audit.h"
 #include "base/check.h"
 #include "base/cores.h"
+#include "base/cpu.h"
 #include "base/crash/restart.h"
 #include "base/disk/budget.h"
 #include "base/disk/damage.h"
@@ -272,7 +273,8 @@ static void heartbeat_fiber(struct fiber *f, void *arg)
         cores_measure(&cores, loop_clock_ns(n->loop));
         low_latency_note_quota(cores.has_quota && cores.millicores < 1000 * q.n_loop_cpu_us);
         cores_raise_loops(&cores, q.loop_cpu_us, q.n_loop_cpu_us);
-        links_note_load(n->links, q.n_loop_cpu_us > 0 ? q.loop_cpu_us[0] : 0);
+        uint32_t first_loop_us = q.n_loop_cpu_us > 0 ? q.loop_cpu_us[0] : 0;
+        links_note_load(n->links, cores.is_starved ? CPU_LOOP_US : first_loop_us);
         for (size_t i = 0; i < q.n_replicas; i++) {
             q.replicas[i]->cpu_us = cores_scale(&cores, q.n_loop_cpu_us, q.replicas[i]->cpu_us);
         }

@@ -26,6 +26,12 @@ unsigned cores_allowed(void)
     return (unsigned)(quota < allowed * 1000 ? (quota + 999) / 1000 : allowed);
 }
 
+void cores_note_throttling(struct cores_use *use, uint64_t throttled_us, uint64_t elapsed_ms)
+{
+    use->is_starved = throttled_us > use->throttled_us + (elapsed_ms * 1000 / 2);
+    use->throttled_us = throttled_us;
+}
+
 void cores_measure(struct cores_use *use, uint64_t now_ns)
 {
     uint64_t elapsed_ms = (now_ns - use->since_ns) / 1000000;
@@ -42,6 +48,7 @@ void cores_measure(struct cores_use *use, uint64_t now_ns)
     uint64_t cpu_ns = (uint64_t)t.tv_sec * 1000000000u + (uint64_t)t.tv_nsec;
     uint64_t us = (cpu_ns - use->cpu_ns) / elapsed_ms * 1000 / use->millicores;
     use->used_us = us < CPU_LOOP_US ? (uint32_t)us : CPU_LOOP_US;
+    cores_note_throttling(use, use->has_quota ? cgroup_throttled_us("") : 0, elapsed_ms);
     use->since_ns = now_ns;
     use->cpu_ns = cpu_ns;
 }

@@ -25,8 +25,32 @@ static uint64_t read_number(const char *directory, const char *name, int positio
     return at != NULL && *at != '-' ? strtoull(at, NULL, 10) : 0;
 }
 
-/* The limit that one group sets, or 0. */
-typedef uint64_t (*limit_fn)(const char *directory);
+/* The number that follows the key in the group's cpu.stat, or 0. */
+static uint64_t read_cpu_stat(const char *directory, const char *key)
+{
+    char line[128];
+    uint64_t value = 0;
+    char *path = mem_printf("%s/cpu.stat", directory);
+    FILE *file = fopen(path, "re");
+    mem_free(path);
+    if (file == NULL) {
+        return 0;
+    }
+    while (fgets(line, sizeof(line), file) != NULL) {
+        if (strncmp(line, key, strlen(key)) == 0) {
+            value = strtoull(line + strlen(key), NULL, 10);
+        }
+    }
+    fclose(file);
+    return value;
+}
+
+/* A figure of one group, such as the limit that it sets; 0 if it has none. */
+typedef uint64_t (*figure_fn)(const char *directory);
+
+struct figures { /* of all groups that have one */
+    uint64_t lowest, sum;
+};
 
 static uint64_t memory_v1(const char *directory)
 {
@@ -58,20 +82,30 @@ static uint64_t cpu_v2(const char *directory)
                          read_number(directory, "cpu.max", 1));
 }
 
+static uint64_t throttled_v1(const char *directory)
+{
+    return read_cpu_stat(directory, "throttled_time ") / 1000;
+}
+
+static uint64_t throttled_v2(const char *directory)
+{
+    return read_cpu_stat(directory, "throttled_usec ");
+}
+
 /* Walks from the group up to the top of the mounted hierarchy. Inside a container the upper part of
  * the path may not be mounted, and the top is then the container's own group. */
-static uint64_t lowest_limit(const char *root, const char *mount, const char *group, limit_fn read)
+static void add_figures(const char *root, const char *mount, const char *group, figure_fn read,
+                        struct figures *all)
 {
-    uint64_t lowest = UINT64_MAX;
-    for (int len = (int)strlen(group); len >= 0; len--) {
+    for (int len = strcmp(group, "/") == 0 ? 0 : (int)strlen(group); len >= 0; len--) {
         if (len == 0 || group[len] == '/' || group[len] == '\0') {
             char *path = mem_printf("%s/sys/fs/cgroup/%s%.*s", root, mount, len, group);
-            uint64_t limit = read(path);
-            lowest = limit != 0 && limit < lowest ? limit : lowest;
+            uint64_t figure = read(path);
+            all->lowest = figure != 0 && figure < all->lowest ? figure : all->lowest;
+            all->sum += figure;
             mem_free(path);
         }
     }
-    return lowest;
 }
 
 static bool has_controller(char *controllers, const char *name)
@@ -85,7 +119,8 @@ static bool has_controller(char *controllers, const char *name)
     return false;
 }
 
-static uint64_t limit_of(const char *root, const char *controller, limit_fn in_v1, limit_fn in_v2)
+static struct figures figures_of(const char *root, const char *controller, figure_fn in_v1,
+                                 figure_fn in_v2)
 {
     enum { LINE_BYTES = 4352 };
     char line[LINE_BYTES], v1[LINE_BYTES] = "", v2[LINE_BYTES] = "";
@@ -110,17 +145,23 @@ static uint64_t limit_of(const char *root, const char *controller, limit_fn in_v
     if (file != NULL) {
         fclose(file);
     }
-    uint64_t of_v1 = lowest_limit(root, controller, v1, in_v1);
-    uint64_t of_v2 = lowest_limit(root, "", v2, in_v2);
-    return of_v1 < of_v2 ? of_v1 : of_v2;
+    struct figures all = {.lowest = UINT64_MAX};
+    add_figures(root, controller, v1, in_v1, &all);
+    add_figures(root, "", v2, in_v2, &all);
+    return all;
 }
 
 uint64_t cgroup_memory_limit(const char *root)
 {
-    return limit_of(root, "memory", memory_v1, memory_v2);
+    return figures_of(root, "memory", memory_v1, memory_v2).lowest;
 }
 
 uint64_t cgroup_cpu_limit(const char *root)
 {
-    return limit_of(root, "cpu", cpu_v1, cpu_v2);
+    return figures_of(root, "cpu", cpu_v1, cpu_v2).lowest;
+}
+
+uint64_t cgroup_throttled_us(const char *root)
+{
+    return figures_of(root, "cpu", throttled_v1, throttled_v2).sum;
 }

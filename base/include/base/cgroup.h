@@ -10,5 +10,8 @@
 uint64_t cgroup_memory_limit(const char *root);
 /* The same for the CPU quota, in thousandths of a core. */
 uint64_t cgroup_cpu_limit(const char *root);
+/* For how long these groups have been stopped at their quotas, whichever of their processes has used them up. It is
+ * summed over the groups and the cores. */
+uint64_t cgroup_throttled_us(const char *root);
 
 #endif

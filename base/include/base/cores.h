@@ -24,9 +24,13 @@ struct cores_use { /* begins zeroed */
     uint64_t millicores; /* that the process may use */
     bool has_quota;
     uint32_t used_us; /* of each second of those, by all threads */
+    uint64_t throttled_us;
+    bool is_starved; /* The quota has stopped it for half of the time, whoever has used it up. */
 };
 
 void cores_measure(struct cores_use *use, uint64_t now_ns);
+/* A part of cores_measure(). throttled_us is the value of cgroup_throttled_us(), or 0 without a quota. */
+void cores_note_throttling(struct cores_use *use, uint64_t throttled_us, uint64_t elapsed_ms);
 /* A quota, or the process's other threads, can keep saturated loops far below a core each. This raises
  * their CPU times (cpu_rate_us) until their mean is the part of its limit that the process has used. */
 void cores_raise_loops(const struct cores_use *use, uint32_t *loop_us, size_t count);

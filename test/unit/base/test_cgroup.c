@@ -109,6 +109,23 @@ static void finds_a_cpu_quota(void **state)
     assert_int_equal(cgroup_cpu_limit(root), 500);
 }
 
+static void notices_a_quota_that_others_use_up(void **state)
+{
+    (void)state;
+    put("/proc/self/cgroup", "3:cpu,cpuacct:/\n0::/b/c\n");
+    assert_int_equal(cgroup_throttled_us(root), 0);
+    put("/sys/fs/cgroup/cpu/cpu.stat", "nr_throttled 9\nthrottled_time 7000\n");
+    put("/sys/fs/cgroup/b/cpu.stat", "usage_usec 5\nthrottled_usec 300\nnr_bursts 0\n");
+    put("/sys/fs/cgroup/b/c/cpu.stat", "throttled_usec 20\n");
+    assert_int_equal(cgroup_throttled_us(root), 327);
+
+    struct cores_use use = {.throttled_us = 5000000};
+    cores_note_throttling(&use, 5800000, 1000);
+    assert_true(use.is_starved);
+    cores_note_throttling(&use, 5900000, 1000);
+    assert_false(use.is_starved);
+}
+
 static void loops_are_as_busy_as_the_limit_of_their_process(void **state)
 {
     (void)state;
@@ -140,6 +157,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(finds_a_thin_pool_below_an_encrypted_volume, make_root,
                                         remove_root),
         cmocka_unit_test_setup_teardown(finds_a_cpu_quota, make_root, remove_root),
+        cmocka_unit_test_setup_teardown(notices_a_quota_that_others_use_up, make_root, remove_root),
         cmocka_unit_test_setup_teardown(finds_the_limit_of_a_systemd_unit_or_its_slice, make_root,
                                         remove_root),
         cmocka_unit_test_setup_teardown(finds_the_limit_of_a_container_in_version_1, make_root,
