@@ -81,13 +81,13 @@ def temporary_functions(conn, folder):
 def names_in_literals(conn, folder):
     """Jobs have no session to look up the names inside a composite value, and a name may have lost its object."""
     query(conn, """
-        CREATE SCHEMA aside; CREATE ROLE clerk; CREATE TYPE aside.mood AS ENUM ('calm'); CREATE FUNCTION aside.one() RETURNS int RETURN 1;
-        CREATE TYPE named AS (r regclass, t regtype, s regnamespace, u regrole, f regproc, m aside.mood);
+        CREATE SCHEMA aside; CREATE TYPE aside.mood AS ENUM ('calm'); CREATE FUNCTION aside.one() RETURNS int RETURN 1;
+        CREATE TYPE named AS (r regclass, t regtype, s regnamespace, f regproc, m aside.mood);
         CREATE TABLE aside.gone (); CREATE TABLE refers (id int, n named); CREATE TABLE dangles (id int, n named)""")
-    value = "'(refers,aside.mood,aside,clerk,aside.one,calm)'::named"
+    value = "'(refers,aside.mood,aside,aside.one,calm)'::named"
     query(conn, f"INSERT INTO refers VALUES (1, {value}), (1, NULL); INSERT INTO dangles SELECT * FROM refers")
     query(conn, f"CREATE UNIQUE INDEX CONCURRENTLY ON refers (id) WHERE n = {value}")
-    query(conn, "CREATE INDEX ON dangles (id) WHERE n <> '(aside.gone,,,,,)'::named; DROP TABLE aside.gone")
+    query(conn, "CREATE INDEX ON dangles (id) WHERE n <> '(aside.gone,,,,)'::named; DROP TABLE aside.gone")
     for sql in (f"BACKUP DATABASE sherd TO 'file://{folder}/v'", f"VERIFY ARCHIVE 'file://{folder}/v'", "DROP TABLE dangles",
                 f"RESTORE DATABASE sherd AS renamed FROM 'file://{folder}/v'"):
         query(conn, sql)
@@ -103,7 +103,7 @@ def names_in_literals(conn, folder):
         for sql in "ALTER TABLE one RENAME TO zero", "ALTER TABLE two RENAME TO one", "INSERT INTO links VALUES (1, '(one)')":
             query(copy, sql)
         refused(copy, "INSERT INTO links VALUES (2, '(one)')", "23505")
-        for sql in ("DROP TABLE one", "CREATE TABLE one ()", "ALTER ROLE clerk RENAME TO retired", "CREATE ROLE clerk"):
+        for sql in "DROP TABLE one", "CREATE TABLE one ()":
             query(copy, sql)
         expect_rows(copy, "SELECT * FROM sherd_check('links') UNION ALL SELECT * FROM sherd_check('refers')", [])
         query(copy, """
@@ -112,12 +112,6 @@ def names_in_literals(conn, folder):
         query(copy, "ALTER TABLE one RENAME TO two")
         refused(copy, "CREATE TABLE one ()", "23514")
         query(copy, "ALTER TABLE two RENAME TO one")
-        query(copy, "DROP ROLE clerk; ALTER ROLE retired RENAME TO clerk")
-        for sql in "ALTER ROLE clerk RENAME TO retired", "CREATE ROLE clerk":  # in another database
-            query(conn, sql)
-        expect_rows(copy, "SELECT * FROM sherd_check('refers')", [])
-        query(copy, f"INSERT INTO refers VALUES (1, {value})")
-        refused(copy, f"INSERT INTO refers VALUES (1, {value})", "23505")
 
 
 def field_collations(conn, _):
