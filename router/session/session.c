@@ -395,9 +395,6 @@ void session_notice(struct session *s, struct status *st, const char *severity)
         is_wanted = false; /* the statement has failed at an earlier row, and will report that */
     }
     if (is_wanted) {
-        replay_notice(s, st, severity);
-    }
-    if (is_wanted && s->sink != NULL && s->sink->notice != NULL && !s->replay.is_running) {
         notices_add(s, st, severity);
         return;
     }

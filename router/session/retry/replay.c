@@ -39,7 +39,8 @@
  * outcome (08007) is no conflict.
  *
  * Invariants
- *  1 a step's digest covers what was sent and nothing else: rows, the command tag, or the error.
+ *  1 a step's digest covers what was sent and nothing else: rows, the command tag, or all fields
+ *    of the error.
  *  2 when replay_run() fails, the transaction is gone and the block is doomed: only ROLLBACK is
  *    left, also where a savepoint could be returned to.
  */

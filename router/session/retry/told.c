@@ -9,6 +9,8 @@
 #include "session/session_internal.h"
 
 #include "base/mem.h"
+#include "base/scoped.h"
+#include "session/report_fields.h"
 
 #include <xxhash.h>
 
@@ -61,18 +63,21 @@ void digest_bytes(struct digest *d, struct slice bytes)
     digest_add(d, bytes.data, bytes.len);
 }
 
+/* Digests the message that the client gets. Only two places are left out, which depend on no row: that
+ * in the server's source, and that in the client's text, of which a replay has one statement only. */
 void digest_notice(struct digest *d, const struct status *st, const char *severity)
 {
-    digest_text(d, severity);
-    digest_status(d, st);
-    digest_text(d, st->hint != NULL ? st->hint : "");
+    SCOPED_BUF(bytes);
+    struct status sent = *st;
+    sent.file = nullptr;
+    sent.position = st->query != nullptr ? st->position : 0;
+    report_put_fields(&bytes, severity, &sent);
+    digest_bytes(d, buf_slice(&bytes));
 }
 
 void digest_status(struct digest *d, const struct status *st)
 {
-    digest_text(d, st->sqlstate);
-    digest_text(d, st->message);
-    digest_text(d, st->detail != NULL ? st->detail : "");
+    digest_notice(d, st, "ERROR");
 }
 
 bool digest_eq(const struct digest *a, const struct digest *b)

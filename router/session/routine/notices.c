@@ -51,6 +51,12 @@ static bool is_to_hold(const struct session *s)
 void notices_add(struct session *s, struct status *st, const char *severity)
 {
     struct held_notices *held = &s->inner.notices;
+    st = with_context(s, st);
+    replay_notice(s, st, severity);
+    if (s->sink == NULL || s->sink->notice == NULL || s->replay.is_running) {
+        status_free(st);
+        return;
+    }
     if (s->attempt != NULL) {
         struct digest hash = {.low = held->raised.hash};
         digest_notice(&hash, st, severity);
@@ -61,7 +67,6 @@ void notices_add(struct session *s, struct status *st, const char *severity)
             return;
         }
     }
-    st = with_context(s, st);
     if (s->attempt == NULL || !is_to_hold(s)) {
         s->sink->notice(s->sink, st, severity);
         status_free(st);
