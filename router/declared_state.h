@@ -283,7 +283,7 @@
     X(latest_ts, KEPT, OWN, NEVER, "") \
     X(used_latest, KEPT, OWN, NEVER, "") \
     X(single_scan, KEPT, OWN, NEVER, "") \
-    X(reads_newest, SCOPED, OWN, NEVER, "") \
+    X(exemption, SCOPED, OWN, NEVER, "") \
     X(is_past_checked, DERIVED, OWN, NEVER, "from options.as_of") \
     X(map_revision, DERIVED, OWN, NEVER, "from the epochs of the participants") \
     X(old_indexes, DERIVED, OWN, NEVER, "from options.as_of and the catalog") \

@@ -11,6 +11,7 @@
 #include "base/check.h"
 #include "base/scoped.h"
 #include "base/turn.h"
+#include "txn/exempt_reads.h"
 
 #include <stdlib.h>
 #include <xxhash.h>
@@ -238,10 +239,10 @@ static struct status *read_chunks(const struct tree_reader *by, const Sherd__V1_
                           .with_key = true,
                           .limit = -1};
     if (by->txn != NULL && ix->usable_from == INDEX_USABLE_BY_MAKER) {
-        return append_values(by->f, txn_scan_newest(a, by->txn, &fr), out);
+        return append_values(by->f, txn_scan_exempt(a, by->txn, &fr, READ_INDEX_TREE), out);
     }
-    struct txn *txn = txn_begin(
-        by->router, &(struct txn_options){.isolation = TXN_REPEATABLE_READ, .read_only = true});
+    struct txn_options o = {.isolation = TXN_REPEATABLE_READ, .read_only = true};
+    struct txn *txn = txn_begin_apart(by->router, READ_INDEX_TREE, &o);
     struct status *st = append_values(by->f, txn_scan(a, txn, &fr, true), out);
     txn_rollback(by->f, txn);
     return st;

@@ -8,6 +8,7 @@
 #include "catalog/partition.h"
 #include "checker.h"
 #include "sql/acl_item.h"
+#include "txn/exempt_reads.h"
 
 enum { BYTES_PER_SECOND = 32 << 20 }; /* the default of sherd.check_rate */
 
@@ -56,7 +57,8 @@ struct status *check_unpublished(struct fiber *f, const struct unpublished *tabl
                              .fires_no_triggers = true}};
     const struct type_io io = {.names = &database_names, .names_ctx = &x.env};
     x.env.io = &io;
-    x.txn = txn_begin(tables->router, &(struct txn_options){.read_only = true});
+    struct txn_options o = {.read_only = true};
+    x.txn = txn_begin_apart(tables->router, READ_SERVER_STATE, &o);
     /* As in a restore, the functions of its indexes need no privileges (ddl/index/key_checks.h). */
     Sherd__V1__TableDesc unowned = *t;
     OWNER_SET(&unowned, 0);

@@ -11,6 +11,7 @@
 #include "ddl/access/permit.h"
 #include "rows.h"
 #include "schema/table_users.h"
+#include "txn/exempt_reads.h"
 
 enum { ROUND_ROWS = 500, CONFLICT_TRIES_MAX = 20 };
 
@@ -92,8 +93,8 @@ static struct status *find_keys(const struct round *x, struct key_span *keys, in
 {
     struct ddl *d = x->removal->d;
     struct fragment fr = search_fragment(x);
-    struct txn *txn = txn_begin(
-        d->router, &(struct txn_options){.isolation = TXN_REPEATABLE_READ, .read_only = true});
+    struct txn_options o = {.isolation = TXN_REPEATABLE_READ, .read_only = true};
+    struct txn *txn = txn_begin_apart(d->router, READ_FINDS_LOCKS, &o);
     struct op *scan = txn_scan(x->a, txn, &fr, true);
     struct batch *b = NULL;
     struct status *st = op_next(d->f, scan, &b);

@@ -17,6 +17,8 @@
 
 #include "catalog/routine_uses.h"
 #include "sherd/v1/shard.pb-c.h"
+#include "txn/claim.h"
+#include "txn/exempt_reads.h"
 #include "txn/guard.h"
 
 #define FILL_BYTES ((size_t)1 << 20) /* of keys, about: ends a batch before */
@@ -52,7 +54,7 @@ bool has_fixed_snapshot(const struct ddl *d)
 static struct txn *begin_reading(const struct ddl *d)
 {
     struct txn_options o = {.isolation = TXN_REPEATABLE_READ, .read_only = true};
-    return txn_begin(d->router, &o);
+    return txn_begin_apart(d->router, READ_WRITERS_COMPLY, &o);
 }
 
 /* The statements of a user's function always run in the session's transaction. */
@@ -67,9 +69,10 @@ static bool needs_own_txn(const struct ddl *d, const struct plan *plan)
     return needs;
 }
 
-static struct status *run_query(struct ddl *d, struct authority by,
+/* *io_is_own: it runs in the statement's transaction. If that is set before, it reads the newest rows. */
+static struct status *try_query(struct ddl *d, struct authority by,
                                 const Sherd__V1__TableDesc *checked, const char *sql,
-                                bool *out_any, char **out_row)
+                                bool *io_is_own, bool *out_any, char **out_row)
 {
     struct parsed *p;
     SCOPED_PROGRESS(progress);
@@ -90,8 +93,10 @@ static struct status *run_query(struct ddl *d, struct authority by,
     x.is_last = false;
     if (st == NULL) {
         d->has_rows |= plan_routine_calls(plan) != NULL && plan_routine_calls(plan)->may_write;
-        if (needs_own_txn(d, plan)) {
-            txn_read_newest(x.txn, has_fixed_snapshot(d) && !plan_writes(plan));
+        bool needs_newest = *io_is_own || (has_fixed_snapshot(d) && !plan_writes(plan));
+        *io_is_own |= needs_own_txn(d, plan);
+        if (*io_is_own) {
+            txn_exempt_scans(x.txn, needs_newest ? READ_WRITERS_COMPLY : READ_NOT_EXEMPT);
         } else {
             x.txn = begin_reading(d);
         }
@@ -121,7 +126,7 @@ static struct status *run_query(struct ddl *d, struct authority by,
     }
     op_close(op);
     txn_tally_rows(x.txn, 0, NULL);
-    txn_read_newest(d->x->txn, false);
+    txn_exempt_scans(d->x->txn, READ_NOT_EXEMPT);
     if (x.txn != d->x->txn) {
         txn_rollback(d->f, x.txn);
     }
@@ -129,6 +134,23 @@ static struct status *run_query(struct ddl *d, struct authority by,
     arena_destroy(a);
     parsed_free(p);
     return st;
+}
+
+/* Under a weak lock, others may remove the row that has failed the check. A transaction that goes on
+ * after the error must therefore have read that row itself (R10). */
+static struct status *run_query(struct ddl *d, struct authority by,
+                                const Sherd__V1__TableDesc *checked, const char *sql,
+                                bool *out_any, char **out_row)
+{
+    bool is_own = false;
+    TRY(try_query(d, by, checked, sql, &is_own, out_any, out_row));
+    if (is_own || !*out_any || checked == nullptr || !txn_records_checks(d->x->txn) ||
+        schema_owns(d->schema, checked->id)) {
+        return nullptr;
+    }
+    is_own = true;
+    TRY(try_query(d, by, checked, sql, &is_own, out_any, out_row));
+    return txn_check_reads(d->f, d->x->txn);
 }
 
 struct status *query_has_rows(struct ddl *d, const Sherd__V1__TableDesc *checked, const char *sql,
@@ -366,7 +388,7 @@ struct status *check_no_newer_rows(struct ddl *d, const Sherd__V1__TableDesc *t)
     int64_t seen = 0, newest = 0;
     fr.ncolumns = 0;
     TRY(count_rows(d, txn_scan(d->a, d->x->txn, &fr, true), &seen));
-    TRY(count_rows(d, txn_scan_newest(d->a, d->x->txn, &fr), &newest));
+    TRY(count_rows(d, txn_scan_exempt(d->a, d->x->txn, &fr, READ_TABLE_LOCKED), &newest));
     return seen == newest ? NULL
                           : status_new(CONFLICT,
                                        "could not serialize access: rows were added to table "

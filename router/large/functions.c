@@ -14,6 +14,7 @@
 #include "session/past_rights.h"
 
 #include "base/scoped.h"
+#include "txn/exempt_reads.h"
 
 #include <inttypes.h>
 
@@ -346,7 +347,8 @@ struct status *large_description(struct session *s, uint32_t oid, struct arena *
         return NULL;
     }
     if (session_txn(s) == NULL) { /* in an argument of EXECUTE */
-        store.txn = txn_begin(session_router(s), &(struct txn_options){.read_only = true});
+        struct txn_options o = {.read_only = true};
+        store.txn = txn_begin_apart(session_router(s), READ_LARGE_OBJECT_CATALOG, &o);
     }
     struct datum text = DATUM_NULL;
     struct status *st = large_open(&store, LARGE_AS_KNOWN);

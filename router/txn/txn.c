@@ -187,9 +187,9 @@ void txn_decide_by(struct txn *t, const struct txn_decision *d)
     t->decision = *d;
 }
 
-void txn_read_newest(struct txn *t, bool is_on)
+void txn_exempt_scans(struct txn *t, enum read_exemption why)
 {
-    t->reads_newest = is_on;
+    t->exemption = why;
 }
 
 void txn_set_timeouts(struct txn *t, uint64_t lock_timeout_ms, uint32_t deadlock_timeout_ms)

@@ -8,6 +8,7 @@
 #include "shard_index.h"
 
 #include "sherd/v1/shard.pb-c.h"
+#include "txn/exempt_reads.h"
 #include "txn_uses.h"
 
 enum txn_state {
@@ -100,7 +101,7 @@ struct txn {
     bool cannot_rerun;    /* a lost workspace is its end */
     bool is_protected;    /* all participants know that */
     bool has_lost_reads;  /* R4: it reads on at its snapshot, but cannot commit writes */
-    bool reads_newest;    /* txn_read_newest() */
+    enum read_exemption exemption; /* txn_exempt_scans() */
     bool may_not_repeat;  /* it may be */
     bool is_past_checked; /* as_of: it is no timestamp of the future (T4) */
     uint64_t latest_ts;   /* of a LATEST read */

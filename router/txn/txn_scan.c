@@ -1104,17 +1104,32 @@ struct op *txn_scan_current(struct arena *a, struct txn *t, const struct fragmen
     return op;
 }
 
-struct op *txn_scan_newest(struct arena *a, struct txn *t, const struct fragment *fragment)
+bool txn_records_checks(const struct txn *t)
 {
+    return t->savepoint_count > 0 && t->options.isolation == TXN_SERIALIZABLE;
+}
+
+/* R10 */
+static void exempt(struct scan *sc, enum read_exemption why)
+{
+    sc->is_current = why != READ_NOT_EXEMPT;
+    sc->is_unrecorded =
+        sc->is_current && !(read_basis(why) == BASIS_LOCK && txn_records_checks(sc->t));
+}
+
+struct op *txn_scan_exempt(struct arena *a, struct txn *t, const struct fragment *fragment,
+                           enum read_exemption why)
+{
+    ASSERT(why != READ_NOT_EXEMPT);
     struct scan *sc = CONTAINER_OF(scan_create(a, t, fragment, true), struct scan, op);
-    sc->is_current = sc->is_unrecorded = true;
+    exempt(sc, why);
     return &sc->op;
 }
 
 struct op *txn_scan(struct arena *a, struct txn *t, const struct fragment *fragment, bool ordered)
 {
     struct scan *sc = CONTAINER_OF(scan_create(a, t, fragment, ordered), struct scan, op);
-    sc->is_current = sc->is_unrecorded = t->reads_newest;
+    exempt(sc, t->exemption);
     sc->view = t->view;
     sc->may_reserve = t->reserving != NULL;
     if (t->view != NULL && t->options.isolation == TXN_READ_COMMITTED) {

@@ -17,6 +17,7 @@
 #include "kept.h"
 #include "metadata/journals.h"
 #include "piece.h"
+#include "undone_reads.h"
 
 #define ANSWER(r, name, attempt, commit)                                                           \
     part_answer(r, SHERD__V1__ANSWER__ANSWER_##name, attempt, commit)
@@ -682,6 +683,7 @@ struct status *part_rollback(struct fiber *f, struct part *p, const Sherd__V1__R
             st = status_new(INVALID, "rollback request %llu of a transaction comes after %llu",
                             (unsigned long long)req->seq, (unsigned long long)w->seq);
         } else {
+            undone_reads_record(w, req->to_seq);
             work_undo(w, &p->locks, req->to_seq);
             piece_unlock(w, req->to_seq);
             lock_undo(&p->locks, &w->owner, req->to_seq);

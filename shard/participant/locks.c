@@ -608,10 +608,10 @@ void lock_step_back(struct lock_table *t, struct lock_hold *h)
     pump(t, h->lock);
 }
 
-void lock_undo(struct lock_table *t, struct lock_owner *o, uint64_t to_seq)
+struct list *lock_changed_since(struct lock_owner *o, uint64_t to_seq)
 {
-    /* Only the end of the list has changed since to_seq. A request that failed may have left a mode
-     * unnoted, and an imposed lock arrives between requests, so neither marks where that part begins. */
+    /* A request that failed may have left a mode unnoted, and an imposed lock arrives between
+     * requests, so neither marks where that part begins. */
     struct list *first = &o->holds;
     for (; first->prev != &o->holds; first = first->prev) {
         const struct lock_hold *h = LIST_ITEM(first->prev, struct lock_hold, of_owner);
@@ -619,7 +619,13 @@ void lock_undo(struct lock_table *t, struct lock_owner *o, uint64_t to_seq)
             break;
         }
     }
-    for (struct list *it = first, *next = it->next; it != &o->holds; it = next, next = it->next) {
+    return first;
+}
+
+void lock_undo(struct lock_table *t, struct lock_owner *o, uint64_t to_seq)
+{
+    for (struct list *it = lock_changed_since(o, to_seq), *next = it->next; it != &o->holds;
+         it = next, next = it->next) {
         lock_undo_one(t, LIST_ITEM(it, struct lock_hold, of_owner), to_seq);
     }
 }

@@ -202,6 +202,8 @@ void lock_release(struct lock_table *t, struct lock_hold *h);
 /* W6: what was locked only by requests after to_seq is given back, or back to the weaker mode that
  * it had. Keys that are written stay. */
 void lock_undo(struct lock_table *t, struct lock_owner *o, uint64_t to_seq);
+/* Only the end of o->holds has changed after the request to_seq. Returns where that part begins. */
+struct list *lock_changed_since(struct lock_owner *o, uint64_t to_seq);
 void lock_undo_one(struct lock_table *t, struct lock_hold *h, uint64_t to_seq);
 /* Ends the owner: fails its waits, hands its locks on, wakes who waits for it. */
 void lock_release_all(struct lock_table *t, struct lock_owner *o);

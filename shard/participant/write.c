@@ -26,6 +26,7 @@
 #include "read/read.h"
 #include "sql/entry_form.h"
 #include "storage/run.h"
+#include "undone_reads.h"
 
 enum { ABSENT_FIRST_ROWS = 16 }; /* of a base, which OP_ABSENT fetches before it asks for more */
 enum { DISPLACED_WEIGHT = 6 }; /* A delete's lock and old row take about so many times its size. */
@@ -740,6 +741,9 @@ static struct status *write_in_order(struct fiber *f, struct part *p, struct wor
         return st != NULL ? st : part_gone();
     }
     w->seq = seq;
+    if (st == NULL && wr.answer.failed) { /* The error tells that earlier operations had passed. */
+        undone_reads_record(w, seq - 1);
+    }
     if (st != NULL || wr.answer.failed || wr.answer.conflict) {
         work_undo(w, &p->locks, seq - 1);
     } else if (wr.change != NULL) {

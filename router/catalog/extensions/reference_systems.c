@@ -6,6 +6,7 @@
 #include "catalog/extension.h"
 #include "catalog/table.h"
 #include "sql/spatial/reference.h"
+#include "txn/exempt_reads.h"
 
 enum { ROWS_MAX = 32, COLUMN_COUNT = 4 };
 
@@ -132,14 +133,14 @@ static struct status *read_row(const struct plan_env *env, struct txn *txn,
     struct fragment fr = {0};
     TRY(reference_fragment(a, t, srid, &fr));
     if (has_own_rows(txn, t)) {
-        return take_row(txn_scan_newest(a, txn, &fr), out);
+        return take_row(txn_scan_exempt(a, txn, &fr, READ_REFERENCE_SYSTEM), out);
     }
-    struct txn *apart =
-        txn_begin(env->router, &(struct txn_options){.isolation = TXN_READ_COMMITTED,
-                                                     .read_only = true,
-                                                     .implicit = true,
-                                                     .as_of = txn != NULL ? txn_as_of(txn) : 0,
-                                                     .uses_leases = true});
+    struct txn_options o = {.isolation = TXN_READ_COMMITTED,
+                            .read_only = true,
+                            .implicit = true,
+                            .as_of = txn != NULL ? txn_as_of(txn) : 0,
+                            .uses_leases = true};
+    struct txn *apart = txn_begin_apart(env->router, READ_REFERENCE_SYSTEM, &o);
     txn_hint_single_scan(apart);
     struct status *st = take_row(txn_scan(a, apart, &fr, true), out);
     txn_rollback(fiber_current(), apart);

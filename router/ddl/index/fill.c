@@ -25,6 +25,7 @@
 
 #include "base/buggify.h"
 #include "base/check.h"
+#include "txn/exempt_reads.h"
 
 enum { ROUNDS_MAX = 5 };
 
@@ -431,7 +432,7 @@ static struct status *in_snapshot(struct ddl *d, struct filling *x,
                                                          struct txn *))
 {
     struct txn_options o = {.isolation = TXN_REPEATABLE_READ, .read_only = true};
-    struct txn *txn = txn_begin(d->router, &o);
+    struct txn *txn = txn_begin_apart(d->router, READ_WRITERS_COMPLY, &o);
     struct status *st = work(d, x, txn);
     txn_rollback(d->f, txn);
     return st;
@@ -453,9 +454,9 @@ static struct status *fill_apart(struct ddl *d, struct filling *x)
 
 static struct status *fill_own(struct ddl *d, struct filling *x)
 {
-    txn_read_newest(x->fill->own, has_fixed_snapshot(d));
+    txn_exempt_scans(x->fill->own, has_fixed_snapshot(d) ? READ_TABLE_LOCKED : READ_NOT_EXEMPT);
     struct status *st = fill_once(d, x, x->fill->own);
-    txn_read_newest(x->fill->own, false);
+    txn_exempt_scans(x->fill->own, READ_NOT_EXEMPT);
     return st;
 }
 

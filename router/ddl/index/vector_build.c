@@ -4,6 +4,7 @@
 #include "ddl/rows.h"
 
 #include "base/turn.h"
+#include "txn/exempt_reads.h"
 
 #include <math.h>
 
@@ -96,13 +97,13 @@ static struct status *take_sample(struct ddl *d, struct arena *a, struct samplin
     alone->indexes[1] = memcpy(ARENA_NEW(a, Sherd__V1__IndexDesc), s->ix, sizeof(*s->ix));
     TRY(index_rows_make(d, a, alone, &s->expressions));
     if (own != NULL) {
-        txn_read_newest(own, has_fixed_snapshot(d));
+        txn_exempt_scans(own, has_fixed_snapshot(d) ? READ_CHOOSES_METHOD : READ_NOT_EXEMPT);
         struct status *st = scan_rows(d, a, s, own);
-        txn_read_newest(own, false);
+        txn_exempt_scans(own, READ_NOT_EXEMPT);
         return st;
     }
-    struct txn *txn = txn_begin(
-        d->router, &(struct txn_options){.isolation = TXN_REPEATABLE_READ, .read_only = true});
+    struct txn_options o = {.isolation = TXN_REPEATABLE_READ, .read_only = true};
+    struct txn *txn = txn_begin_apart(d->router, READ_CHOOSES_METHOD, &o);
     struct status *st = scan_rows(d, a, s, txn);
     txn_rollback(d->f, txn);
     return st;

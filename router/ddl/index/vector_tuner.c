@@ -9,6 +9,7 @@
 
 #include "base/log.h"
 #include "base/order.h"
+#include "txn/exempt_reads.h"
 
 enum {
     REST_MS = 200,
@@ -53,8 +54,8 @@ static struct status *is_due(struct ddl *d, const Sherd__V1__TableDesc *t,
     if (!vector_index_facts(t, ix, &facts)) {
         return vector_index_has_enough(d, t, ix, out);
     }
-    struct txn *txn = txn_begin(
-        d->router, &(struct txn_options){.isolation = TXN_REPEATABLE_READ, .read_only = true});
+    struct txn_options o = {.isolation = TXN_REPEATABLE_READ, .read_only = true};
+    struct txn *txn = txn_begin_apart(d->router, READ_SERVER_STATE, &o);
     struct status *st = NULL;
     double rows = 0;
     double pairs = 0;

@@ -5,6 +5,7 @@
 #include "schema/role_uses.h"
 
 #include "base/scoped.h"
+#include "txn/exempt_reads.h"
 
 static struct status *open_store(struct ddl *d, uint32_t database, struct large_store *out)
 {
@@ -200,9 +201,9 @@ struct status *large_privileges_of_role(struct ddl *d, uint32_t database, uint32
                                         large_privileges_fn fn, void *ctx)
 {
     struct privileges_visit v = {fn, ctx};
-    txn_read_newest(d->x->txn,
-                    true); /* The role's holders may have committed after the snapshot. */
+    /* The role's holders may have committed after the snapshot. */
+    txn_exempt_scans(d->x->txn, READ_LARGE_OBJECT_CATALOG);
     struct status *st = large_each_of_role(d, database, role, show_privileges, &v);
-    txn_read_newest(d->x->txn, false);
+    txn_exempt_scans(d->x->txn, READ_NOT_EXEMPT);
     return st;
 }

@@ -6,6 +6,7 @@
 #include "stats/live_size.h"
 
 #include "base/scoped.h"
+#include "txn/exempt_reads.h"
 
 static const struct layout {
     const char *name;
@@ -196,7 +197,7 @@ struct status *large_open(struct large_store *s, enum large_opening how)
 static struct status *measure_comments(struct large_store *s, uint32_t role, uint64_t *out_bytes)
 {
     struct txn_options o = {.isolation = TXN_REPEATABLE_READ, .read_only = true};
-    s->txn = txn_begin(s->router, &o);
+    s->txn = txn_begin_apart(s->router, READ_SERVER_STATE, &o);
     struct status *st = large_comments_of_role(s, role, out_bytes);
     txn_rollback(s->f, s->txn);
     return st;

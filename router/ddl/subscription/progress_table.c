@@ -4,6 +4,7 @@
 #include "catalog/site.h"
 #include "metadata/table_ids.h"
 #include "sql/codec.h"
+#include "txn/exempt_reads.h"
 
 enum { INDEX_ID = 1, SCHEMA_VERSION = 1 };
 enum { COLUMN_NUMBER, COLUMN_MESSAGE, COLUMN_COUNT };
@@ -165,8 +166,8 @@ struct status *progress_table_read(const struct progress_table *t,
 struct status *progress_table_peek(struct fiber *f, struct router *r, struct arena *a,
                                    const Sherd__V1__Subscription *sub, struct progress_rows *out)
 {
-    struct txn *txn =
-        txn_begin(r, &(struct txn_options){.read_only = true, .as_of = r->site.local});
+    struct txn_options o = {.read_only = true, .as_of = r->site.local};
+    struct txn *txn = txn_begin_apart(r, READ_SERVER_STATE, &o);
     struct progress_table table = {f, txn, a, sub->id, false};
     struct status *st = progress_table_read(&table, sub, out);
     txn_rollback(f, txn);

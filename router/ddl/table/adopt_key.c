@@ -18,6 +18,7 @@
 #include "reshard.h"
 
 #include "exec/write/hidden_key.h"
+#include "txn/exempt_reads.h"
 
 struct adoption {
     struct ddl *d;
@@ -162,7 +163,7 @@ struct status *adopt_key(struct ddl *d, const Sherd__V1__TableDesc **io_t, Sherd
                          .fits = true};
     if (is_beside) {
         struct txn_options o = {.isolation = TXN_REPEATABLE_READ, .read_only = true};
-        struct txn *look = txn_begin(d->router, &o);
+        struct txn *look = txn_begin_apart(d->router, READ_CHOOSES_METHOD, &o);
         struct status *st = check_beside(&x, look);
         txn_rollback(d->f, look);
         TRY(st);

@@ -345,10 +345,7 @@ struct status *check_no_duplicates(struct ddl *d, const Sherd__V1__TableDesc *t,
 {
     if (index_is_exclusion(ix)) {
         TRY(ix->without_overlaps ? check_periods(d, t, ix) : NULL);
-        txn_read_newest(d->x->txn, has_fixed_snapshot(d));
-        struct status *st = is_empty_new(d, t) ? NULL : exclusion_validate(d->f, d->x, t, ix);
-        txn_read_newest(d->x->txn, false);
-        return st;
+        return is_empty_new(d, t) ? NULL : exclusion_validate(d->f, d->x, t, ix);
     }
     if (ix->deferral == SHERD__V1__DEFERRAL__DEFERRAL_NEVER) {
         return NULL;

@@ -12,6 +12,7 @@
 #include "plan/pnode.h"
 #include "schema/table_changes.h"
 #include "schema/table_versions.h"
+#include "txn/exempt_reads.h"
 
 #define AT_PRESENT 0
 
@@ -70,7 +71,7 @@ static struct status *summarize(struct fill_check *x, const Sherd__V1__TableDesc
                                   .read_only = true,
                                   .snapshot = at,
                                   .keeps_snapshot = true};
-    struct txn *txn = txn_begin(x->d->router, &options);
+    struct txn *txn = txn_begin_apart(x->d->router, READ_TABLE_LOCKED, &options);
     struct fragment all = rows_fragment(a, t, t->version);
     all.ncolumns = with_columns ? all.ncolumns : 0;
     *out =

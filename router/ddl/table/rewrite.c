@@ -34,6 +34,7 @@
 #include "base/check.h"
 #include "base/scoped.h"
 #include "ddl/type/collations.h"
+#include "txn/exempt_reads.h"
 
 struct rewrite {
     struct ddl *d;
@@ -495,7 +496,8 @@ struct status *rekey_is_worth_moving(struct ddl *d, const Sherd__V1__TableDesc *
     if (t->changing_job != 0) {
         return schema_wait_for_job(d->f, d->schema, t->changing_job);
     }
-    struct txn *look = txn_begin(d->router, &(struct txn_options){.isolation = TXN_READ_COMMITTED});
+    struct txn_options o = {.isolation = TXN_READ_COMMITTED};
+    struct txn *look = txn_begin_apart(d->router, READ_CHOOSES_METHOD, &o);
     struct row_copy *rows;
     int n;
     bool is_end = true;

@@ -21,6 +21,7 @@
 #include "router_shared.h"
 #include "schema/read_only.h"
 #include "stats/stats.h"
+#include "txn/exempt_reads.h"
 
 #define FEW_ROWS 1000
 
@@ -116,7 +117,7 @@ static struct status *is_worth_renewing(struct ddl *d, const Sherd__V1__TableDes
     }
     struct txn_options o = {.isolation = TXN_READ_COMMITTED}; /* a guess conflicts with nobody */
     bool is_own = txn_has_written(d->x->txn, t->id);
-    struct txn *look = is_own ? d->x->txn : txn_begin(d->router, &o);
+    struct txn *look = is_own ? d->x->txn : txn_begin_apart(d->router, READ_CHOOSES_METHOD, &o);
     struct arena *a = arena_create(0);
     struct row_copy *rows;
     int n;

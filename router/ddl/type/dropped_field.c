@@ -12,6 +12,7 @@
 #include "metadata/cleared_field.h"
 #include "router_internal.h"
 #include "row_type.h"
+#include "txn/exempt_reads.h"
 #include "type.h"
 
 struct storing_tables {
@@ -107,8 +108,8 @@ static struct status *may_have_dropped(struct ddl *d, const Sherd__V1__TableDesc
         fr.ncolumns +=
             !t->columns[c]->dropped && row_type_in(d->catalog, t->columns[c]->type) != nullptr;
     }
-    struct txn *look = txn_begin(
-        d->router, &(struct txn_options){.isolation = TXN_REPEATABLE_READ, .read_only = true});
+    struct txn_options o = {.isolation = TXN_REPEATABLE_READ, .read_only = true};
+    struct txn *look = txn_begin_apart(d->router, READ_TABLE_LOCKED, &o);
     struct op *scan = txn_scan(a, look, &fr, false);
     struct batch *b = nullptr;
     struct status *st = op_next(d->f, scan, &b);

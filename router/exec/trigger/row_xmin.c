@@ -5,6 +5,7 @@
 #include "catalog/table.h"
 #include "exec/read/point_read.h"
 #include "sql/codec.h"
+#include "txn/exempt_reads.h"
 #include "txn/own_writes.h"
 
 enum { FUNC_TXID_CURRENT = 2943 };
@@ -39,7 +40,7 @@ struct status *stored_version(struct run *r, const Sherd__V1__TableDesc *t, cons
     fr.row_columns[fr.nrow_columns++] =
         (struct row_column){.type = TYPE_XID, .typmod = -1, .is_version = true};
     struct batch_list rows = {0};
-    TRY(materialize(r, a, txn_scan_newest(a, r->x->txn, &fr), &rows));
+    TRY(materialize(r, a, txn_scan_exempt(a, r->x->txn, &fr, READ_ROW_IS_RECORDED), &rows));
     if (rows.rows == 0) {
         return status_new(CONFLICT, "could not serialize access due to concurrent delete");
     }

@@ -3,10 +3,12 @@
 
 #include "analyze/analyze.h"
 #include "analyze/analyze_limits.h"
+#include "base/scoped.h"
 #include "base/turn.h"
 #include "catalog/extensions/reference_systems.h"
 #include "pending.h"
 #include "sql/operator_impl.h"
+#include "txn/exempt_reads.h"
 #include "writer.h"
 
 enum { NEIGHBOURS_MAX = 64 }; /* for more keys than these, whole groups are read */
@@ -38,6 +40,7 @@ struct exclusion {
     struct key_set prefixes; /* to their places in groups */
     struct group *groups;
     const struct pending *pending; /* or NULL */
+    enum read_exemption exemption; /* of its reads of the newest rows */
 };
 
 const Sherd__V1__IndexDesc *index_as_declared(struct arena *a, const Sherd__V1__IndexDesc *ix)
@@ -240,7 +243,7 @@ static struct status *read_members(struct exclusion *x, struct fragment fr, memb
     for (; fr.ncolumns < fr.nrow_columns; fr.ncolumns++) {
         fr.columns[fr.ncolumns] = fr.ncolumns;
     }
-    struct op *op = txn_scan_newest(a, x->r->x->txn, &fr);
+    struct op *op = txn_scan_exempt(a, x->r->x->txn, &fr, x->exemption);
     struct batch *b = NULL;
     struct status *st;
     while ((st = op_next(x->r->f, op, &b)) == NULL && b != NULL) {
@@ -298,6 +301,7 @@ struct status *exclusion_open(struct run *r, const Sherd__V1__TableDesc *t,
     struct exclusion *x = *out = ARENA_NEW(r->arena, struct exclusion);
     struct span_list spans = {.a = r->arena};
     TRY(prepare(r, t, ix, x));
+    x->exemption = READ_EXCLUSION_LOCKED;
     x->pending = pending != NULL && pending->has_deletes ? pending : NULL;
     TRY(exclusion_lock(r, t, ix, x->neq, x->is_range, n, keys));
     TRY(arena_reserve(x->a, (size_t)n * (sizeof(struct group) + 4 * sizeof(struct key_span))));
@@ -335,6 +339,34 @@ static struct status *hold(struct exclusion *x, const struct member *m)
                   &result));
     x->is_stale |= result.failed;
     return NULL;
+}
+
+/* A row gives way only to a rival that the snapshot has. This ordinary read also records that. */
+static struct status *need_in_snapshot(struct exclusion *x, const struct member *m)
+{
+    struct txn *txn = x->r->x->txn;
+    if (txn_isolation(txn) == TXN_READ_COMMITTED) {
+        return nullptr;
+    }
+    SCOPED_ARENA(a);
+    SCOPED_BUF(end);
+    buf_put_slice(&end, m->entry);
+    buf_put_u8(&end, 0);
+    struct key_span point = {.start = m->entry, .end = buf_slice(&end), .is_point = true};
+    struct fragment fr = {.table_id = x->table->id,
+                          .index_id = x->ix->index_id,
+                          .schema_version = x->table->version,
+                          .is_keys_only = true,
+                          .with_key = true,
+                          .limit = -1,
+                          .nspans = 1,
+                          .spans = &point};
+    struct txn_view *view = txn_use_view(txn, nullptr); /* The statement may have written it. */
+    struct op *scan = txn_scan(a, txn, &fr, true);
+    txn_use_view(txn, view);
+    struct batch_list entries = {};
+    TRY(materialize(x->r, a, scan, &entries));
+    return entries.rows > 0 ? nullptr : concurrent_update();
 }
 
 /* "(room, during)=(1, [2,3))" */
@@ -408,8 +440,11 @@ struct status *exclusion_is_taken(struct exclusion *x, struct datum *key, bool *
     TRY(locate(x, key, &g, &entry));
     TRY(find_rival(x, g, place_in(g, entry), false, key, &rival));
     *out = rival != NULL;
-    TRY(rival != NULL && rival->is_stored ? hold(x, rival) : NULL);
-    return x->is_stale ? concurrent_update() : NULL;
+    if (rival == NULL || !rival->is_stored) {
+        return NULL;
+    }
+    TRY(hold(x, rival));
+    return x->is_stale ? concurrent_update() : need_in_snapshot(x, rival);
 }
 
 struct status *exclusion_take(struct exclusion *x, struct datum *key)
@@ -460,6 +495,7 @@ struct status *exclusion_validate(struct fiber *f, struct exec *x, const Sherd__
     e.a = op_arena(r.arena);
     e.spare = op_arena(r.arena);
     e.groups = &last;
+    e.exemption = READ_TABLE_LOCKED;
     all.spans = index_spans(r.arena, t, ix, &all.nspans);
     return read_members(&e, all, validate_member);
 }

@@ -11,7 +11,7 @@
  *
  * Invariant: two keys that conflict take a common lock, one of them exclusively. So the later
  * transaction waits for the end of the earlier one and then sees its rows, at every isolation level,
- * and what it has read needs no validation.
+ * and what it has read needs no validation for as long as it has the locks (txn/exempt_reads.h).
  *
  * The locks are on keys that no entry has. The coarse one is the group's. Ranges of integers, dates
  * and times share that one and lock pieces of their axis, so that those that do not overlap do not
@@ -65,7 +65,8 @@ struct status *exclusion_open(struct run *r, const Sherd__V1__TableDesc *t,
                               const Sherd__V1__IndexDesc *ix, int n, struct datum *const *keys,
                               const struct pending *pending,
                               struct exclusion **out) STATUS_MUST_CHECK;
-/* Whether one of those keys conflicts; the row in its way then stays until the transaction ends. */
+/* Whether one of those keys conflicts; the row in its way then stays until the transaction ends.
+ * Above READ COMMITTED, a row that is newer than the snapshot is a conflict (40001). */
 struct status *exclusion_is_taken(struct exclusion *x, struct datum *key,
                                   bool *out) STATUS_MUST_CHECK;
 /* It will be written: later keys meet it. */

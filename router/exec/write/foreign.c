@@ -23,6 +23,7 @@
 #include "sql/codec.h"
 #include "sql/collator.h"
 #include "stats/usage.h"
+#include "txn/exempt_reads.h"
 
 #include <math.h>
 
@@ -466,8 +467,9 @@ static struct status *scan_children(struct writer *w, const struct foreign_key *
     struct txn *txn = w->r->x->txn;
     bool is_validated = out_row == NULL && (fk->child_index != NULL || t->parent_id != 0 ||
                                             txn_isolation(txn) == TXN_SERIALIZABLE);
+    enum read_exemption why = out_row != NULL ? READ_FINDS_LOCKS : READ_PARENT_LOCKED;
     struct op *op =
-        is_validated ? txn_scan_current(w->a, txn, &fr) : txn_scan_newest(w->a, txn, &fr);
+        is_validated ? txn_scan_current(w->a, txn, &fr) : txn_scan_exempt(w->a, txn, &fr, why);
     if (on_router != NULL) {
         op = op_filter(w->a, &w->r->eval, op, on_router);
     }

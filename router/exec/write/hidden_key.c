@@ -5,6 +5,7 @@
 #include "base/scoped.h"
 #include "metadata/node_slots.h"
 #include "router/router.h"
+#include "txn/exempt_reads.h"
 #include "txn/txn_run.h"
 
 #include <stdatomic.h>
@@ -160,7 +161,7 @@ static struct status *claim_empty(struct writer *w, bool *out)
                           .limit = 1};
     struct batch_list rows = {0};
     fr.spans = index_spans(w->a, t, t->indexes[0], &fr.nspans);
-    TRY(materialize(r, w->a, txn_scan_newest(w->a, r->x->txn, &fr), &rows));
+    TRY(materialize(r, w->a, txn_scan_exempt(w->a, r->x->txn, &fr, READ_CHOOSES_METHOD), &rows));
     *out = rows.rows == 0;
     return NULL;
 }

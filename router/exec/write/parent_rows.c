@@ -2,6 +2,7 @@
 #include "parent_rows.h"
 
 #include "sql/entry_form.h"
+#include "txn/exempt_reads.h"
 
 struct parent_rows {
     struct parent_rows *next;
@@ -42,7 +43,7 @@ static struct status *find_rows(struct writer *w, struct parent_rows *p, struct 
                           .limit = -1,
                           .nspans = p->entries.n,
                           .spans = p->entries.spans};
-    struct op *scan = txn_scan_newest(w->a, w->r->x->txn, &fr);
+    struct op *scan = txn_scan_exempt(w->a, w->r->x->txn, &fr, READ_FINDS_LOCKS);
     struct batch *b = NULL;
     struct status *st = NULL;
     while ((st = op_next(w->r->f, scan, &b)) == NULL && b != NULL) {

@@ -191,7 +191,7 @@ struct status *txn_view_open(struct fiber *f, struct txn *t, struct arena *a, un
 struct txn_view *txn_view_copy(struct txn *t, struct arena *a, const struct txn_view *view);
 /* Puts a view in force and returns the previous one, which the caller must put back. With NULL,
  * as at the begin of a statement, all own writes are seen. txn_scan() and txn_change() keep the
- * view that is in force when they are called; txn_scan_current() and txn_scan_newest() have none. */
+ * view that is in force when they are called; txn_scan_current() and txn_scan_exempt() have none. */
 struct txn_view *txn_use_view(struct txn *t, struct txn_view *view);
 
 /* The timestamp that the transaction reads at (the statement, at READ COMMITTED); takes it when
@@ -246,14 +246,8 @@ void txn_set_origin(struct txn *t, uint32_t origin);
  * is for messages. */
 struct op *txn_scan(struct arena *a, struct txn *t, const struct fragment *fragment, bool ordered);
 /* What is committed now (and own writes), whatever the snapshot, and must be so at the commit, at
- * every level: for constraints. Unordered. */
+ * every level: for constraints. Unordered. Reads that are not validated: txn/exempt_reads.h. */
 struct op *txn_scan_current(struct arena *a, struct txn *t, const struct fragment *fragment);
-
-/* The same in key order, and not validated: locks of the caller keep out what would matter. */
-struct op *txn_scan_newest(struct arena *a, struct txn *t, const struct fragment *fragment);
-/* While this is on, txn_scan() reads as txn_scan_newest() does. A schema change needs that to see
- * all rows at REPEATABLE READ. */
-void txn_read_newest(struct txn *t, bool is_on);
 /* An UPDATE or DELETE that runs where the rows are: a scan of a fragment with a change. It gives
  * the changed rows, or batches without columns that only count them. is_last as in txn_write(): one
  * row by its key then commits in the same call. The rows are read to the end before anything else.

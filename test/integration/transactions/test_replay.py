@@ -3,6 +3,7 @@
 stays true, and only else is refused (40001): over the simple and the extended flow, with savepoints, sequences, now(),
 named portals, and after its shards' leader was killed."""
 import concurrent.futures
+import itertools
 import os
 import struct
 import sys
@@ -127,6 +128,98 @@ def savepoints(c):
     expect(SERIALIZATION_FAILURE, lambda: query(conn, "UPDATE t SET v = 7 WHERE id = 5"))
     expect(SERIALIZATION_FAILURE, lambda: query(conn, "ROLLBACK TO a"))
     conn.rollback()
+
+
+def told_in_reports(c):
+    """A value that the client has from any field of an error or a notice must be the same in a replay."""
+    other = fresh(c)
+    conn = c.connect(autocommit=False)
+    value = "(SELECT v FROM t WHERE id = 1)"
+    for level in "EXCEPTION", "NOTICE":
+        raises = [f"RAISE {level} 'x' USING {field} = {value}"
+                  for field in ("DETAIL", "HINT", "COLUMN", "CONSTRAINT", "DATATYPE", "TABLE", "SCHEMA")]
+        by_line = f"IF {value} > 1 THEN RAISE {level} 'x'; END IF;\nIF {value} = 1 THEN RAISE {level} 'x'; END IF"
+        for body, new in itertools.product([*raises, by_line], (1, 2)):
+            query(other, "UPDATE t SET v = 1")
+            query(conn, "SELECT count(v) FROM t; SAVEPOINT s")
+            check(answer(conn, f"SELECT 1; DO $$ BEGIN {body}; END $$"), "DO" if level == "NOTICE" else "P0001", body)
+            query(conn, "ROLLBACK TO s; UPDATE t SET v = 0 WHERE id = 2")
+            query(other, f"UPDATE t SET v = CASE id WHEN 1 THEN {new} ELSE 5 END WHERE id IN (1, 3)")
+            check(answer(conn, "COMMIT"), "COMMIT" if new == 1 else SERIALIZATION_FAILURE, f"{body}, then {new}")
+            conn.rollback()
+
+
+def answer(conn, sql):
+    """The last command tag, or the SQLSTATE."""
+    try:
+        with conn.cursor() as cursor:
+            cursor.execute(sql)
+            return cursor.statusmessage
+    except psycopg2.Error as e:
+        return e.pgcode
+
+
+def told_by_constraints(c):
+    """What a constraint has told about other rows is validated, also once ROLLBACK TO has released its locks."""
+    other, conn = fresh(c), c.connect()
+    query(other, "SET sherd.postgres_version = 18")
+    tables = {"booked": "r int4range, EXCLUDE USING gist (r WITH &&)",
+              "late": "r int4range, EXCLUDE USING gist (r WITH &&) INITIALLY DEFERRED",
+              "period": "r int4range, k int4range DEFAULT '[1,2)', PRIMARY KEY (k, r WITHOUT OVERLAPS)",
+              "parent": "id int PRIMARY KEY, u int UNIQUE, d int UNIQUE DEFERRABLE, note text",
+              "child": "id int REFERENCES parent, u int REFERENCES parent (u)"}
+    for name, columns in tables.items():
+        query(other, f"CREATE TABLE {name} ({columns})")
+    cases = []  # the statement, its answer, a write that changes the answer, and one that does not
+    for name in "booked", "late", "period":
+        insert, far = f"INSERT INTO {name} VALUES ('[%d,%d)')", f"INSERT INTO {name} VALUES ('[90,91)')"
+        now = "; SET CONSTRAINTS ALL IMMEDIATE"
+        cases += [(insert % (2, 3) + now, "23P01", f"DELETE FROM {name} WHERE r = '[1,5)'", far),
+                  (insert % (7, 9) + now, "SET CONSTRAINTS", insert % (8, 10), far)]
+        if name != "late":
+            cases.append((insert % (2, 3) + " ON CONFLICT DO NOTHING", "INSERT 0 0", f"DELETE FROM {name} WHERE r = '[1,5)'", far))
+    gone, note, far = "DELETE FROM parent WHERE id = 1", "UPDATE parent SET note = 'x'", "INSERT INTO parent VALUES (9000, 9000, 9000)"
+    for row, rival in ("1, 5, 5", "5, 6, 6"), ("5, 1, 5", "6, 5, 6"), ("5, 5, 1", "6, 6, 5"):
+        cases += [(f"INSERT INTO parent VALUES ({row})", "23505", gone, far),
+                  ("INSERT INTO parent VALUES (5, 5, 5)", "INSERT 0 1", f"INSERT INTO parent VALUES ({rival})", far)]
+    for column in "id", "u":
+        cases += [(f"INSERT INTO child ({column}) VALUES (1)", "INSERT 0 1", gone, note),
+                  (f"INSERT INTO child ({column}) VALUES (5)", "23503", "INSERT INTO parent VALUES (5, 5, 5)", far)]
+    cases += [("INSERT INTO parent (id) VALUES (5), (1)", "23505", "INSERT INTO parent VALUES (5)", far),
+              ("DELETE FROM parent WHERE id = 2", "23503", "DELETE FROM child", far),
+              (gone, "DELETE 1", "INSERT INTO child VALUES (1)", far),
+              ("ALTER TABLE child VALIDATE CONSTRAINT low", "23514", "DELETE FROM child", far)]
+    for statement, told, harmful, harmless in cases:
+        for write, end in (harmful, SERIALIZATION_FAILURE), (harmless, "COMMIT"):
+            query(other, "DELETE FROM child; DELETE FROM parent; INSERT INTO parent VALUES (1, 1, 1), (2, 2, 2);"
+                         "INSERT INTO child VALUES (2, 2);" +
+                  "".join(f"DELETE FROM {name}; INSERT INTO {name} VALUES ('[1,5)'), ('[20,25)');" for name in ("booked", "late", "period")))
+            if "VALIDATE" in statement:
+                query(other, "ALTER TABLE child ADD CONSTRAINT low CHECK (id < 2) NOT VALID")
+            query(conn, "BEGIN; SAVEPOINT s")
+            check(answer(conn, statement), told, statement)
+            query(conn, "ROLLBACK TO s; UPDATE t SET v = v + 1 WHERE id = 1")
+            query(other, "SELECT v FROM t WHERE id = 1; " + write)
+            check(answer(conn, "COMMIT"), end, f"{statement}, beside {write}")
+            if "VALIDATE" in statement:
+                query(other, "ALTER TABLE child DROP CONSTRAINT low")
+
+
+def gives_way(c):
+    """ON CONFLICT DO NOTHING gives way only to a row that the transaction can see."""
+    other, conn = c.connect(), c.connect()
+    query(other, "CREATE TABLE slot (r int4range, EXCLUDE USING gist (r WITH &&))")
+    insert = "INSERT INTO slot VALUES ('[2,3)') ON CONFLICT DO NOTHING"
+    for level in "SERIALIZABLE", "REPEATABLE READ", "READ COMMITTED":
+        query(other, "DELETE FROM slot")
+        query(conn, f"BEGIN ISOLATION LEVEL {level}; SELECT * FROM slot")
+        query(other, "INSERT INTO slot VALUES ('[1,5)')")
+        check(answer(conn, insert), "INSERT 0 0" if level == "READ COMMITTED" else SERIALIZATION_FAILURE, level)
+        query(conn, "ROLLBACK")
+        query(conn, f"BEGIN ISOLATION LEVEL {level}")
+        check(answer(conn, insert), "INSERT 0 0", f"an older row at {level}")
+        check(answer(conn, "DELETE FROM slot; INSERT INTO slot VALUES ('[0,9)'); " + insert), "INSERT 0 0", f"an own row at {level}")
+        query(conn, "COMMIT")
 
 
 def sequences(c):
@@ -534,8 +627,8 @@ def lone_copy_needs_no_locks(c):
 def main():
     with Cluster(1) as c:
         query(c.connect(), "ALTER SYSTEM SET sherd.reserve_reads = off")  # Writers would wait instead of causing a replay.
-        for test in (same_results, other_results, switched_off, savepoints, sequences, own_effects, copies, portals, bound_portals, cursors,
-                     locking_cursors, locked_rows, over_grpc, moved_elsewhere):
+        for test in (same_results, other_results, switched_off, savepoints, told_in_reports, told_by_constraints, gives_way, sequences,
+                     own_effects, copies, portals, bound_portals, cursors, locking_cursors, locked_rows, over_grpc, moved_elsewhere):
             test(c)
             print(f"{test.__name__}: ok", flush=True)
     for test in (leader_lost, snapshot_kept, leader_lost_in_copy):

@@ -9,6 +9,7 @@
 #include "router/txn.h"
 #include "sql/codec.h"
 #include "txn/claim.h"
+#include "txn/exempt_reads.h"
 #include "txn/old_keys.h"
 #include "txn/scan_offset.h"
 #include "txn/scan_overlap.h"
@@ -723,8 +724,10 @@ struct op *txn_scan_current(struct arena *a, struct txn *t, const struct fragmen
     return op;
 }
 
-struct op *txn_scan_newest(struct arena *a, struct txn *t, const struct fragment *fragment)
+struct op *txn_scan_exempt(struct arena *a, struct txn *t, const struct fragment *fragment,
+                           enum read_exemption why)
 {
+    (void)why;
     return txn_scan_current(a, t, fragment);
 }
 
