@@ -2,7 +2,7 @@
 #include "sql/lookup.h"
 
 #include "base/scoped.h"
-#include "sql/operator_impl.h"
+#include "sql/join.h"
 
 #include <stdlib.h>
 
@@ -113,9 +113,15 @@ static struct status *begin_round(struct op_lookup *o)
     /* cppcheck-suppress returnDanglingLifetime ; a status holds no argument */
     TRY(o->l.open(o->l.ctx, o->l.inner, a, o->round, &inner));
     const struct lookup_terms *t = &o->l.terms;
-    o->base.inputs[1] =
-        op_join(a, o->base.ctx, t->kind, op_batches(a, outer->ncols, outer->types, &o->round, 1),
-                inner, t->nkeys, t->left_keys, t->right_keys, t->residual);
+    struct op *round = op_batches(a, outer->ncols, outer->types, &o->round, 1);
+    if (o->l.keeps_order) {
+        struct op *join = op_join_numbered(a, o->base.ctx, t->kind, round, inner, t->nkeys,
+                                           t->left_keys, t->right_keys, t->residual);
+        o->base.inputs[1] = op_join_in_order(a, join, outer->ncols);
+    } else {
+        o->base.inputs[1] = op_join(a, o->base.ctx, t->kind, round, inner, t->nkeys, t->left_keys,
+                                    t->right_keys, t->residual);
+    }
     if (o->l.nsort > 0) {
         o->base.inputs[1] = op_sort(a, o->base.inputs[1], o->l.nsort, o->l.sort, -1);
     }

@@ -4,8 +4,8 @@
  *
  * For each streamed batch candidate pairs are gathered, up to a batch of them at a time, the residual
  * predicate is evaluated over the pairs, and what passes is given out. The rows of both sides remember
- * whether they matched; those that did not come at the end of their batch, or of all. A NULL key
- * matches nothing. Without keys all kept rows are in one chain (nested loop).
+ * whether they matched. A streamed row that did not comes in its place, and a kept one at the end. A
+ * NULL key matches nothing. Without keys all kept rows are in one chain (nested loop).
  *
  * The table has a slot for each distinct hash, with the chain of the rows that have it. So a streamed
  * row visits no other rows than its likely partners. The hash of one integer is a permutation of the
@@ -233,7 +233,7 @@ static void end_block(struct op_join *o)
 
 /* ---- pairs ---- */
 
-/* A side that is NULL here is extended by NULLs. */
+/* A side or a kept row that is NULL here is extended by NULLs. */
 struct pairs {
     int *streamed; /* rows of the batch */
     struct row **kept;
@@ -245,7 +245,7 @@ static void fill_column(const struct op_join *o, struct pairs p, int column, str
     bool is_kept = column >= o->kept.first && column < o->kept.first + o->kept.ncols;
     if (is_kept && p.kept != NULL) {
         for (int k = 0, c = column - o->kept.first; k < p.n; k++) {
-            out[k] = p.kept[k]->v[c];
+            out[k] = p.kept[k] != NULL ? p.kept[k]->v[c] : DATUM_NULL;
         }
     } else if (!is_kept && p.streamed != NULL) {
         const struct datum *values = o->batch->cols[column - o->streamed.first];
@@ -292,8 +292,8 @@ static struct status *pairs_batch(const struct op_join *o, struct arena *a, stru
     return NULL;
 }
 
-/* Candidates of the row in work. False: p is full, and there may be more. */
-static inline bool gather_row(struct op_join *o, struct pairs *p)
+/* Candidates of the row in work. False: p has `most` pairs, and there may be more. */
+static inline bool gather_row(struct op_join *o, struct pairs *p, int most)
 {
     int at = o->at;
     if (o->keys.has_null[at] || (o->streamed.matches_once && o->matched[at])) {
@@ -301,7 +301,7 @@ static inline bool gather_row(struct op_join *o, struct pairs *p)
     }
     struct row **link = o->link != NULL ? o->link : &o->found[at]->first;
     for (struct row *row = *link; row != NULL; row = *link) {
-        if (p->n == o->most_pairs) {
+        if (p->n == most) {
             o->link = link;
             return false;
         }
@@ -350,14 +350,44 @@ static struct status *judge(struct op_join *o, struct arena *a, struct pairs *p)
     return NULL;
 }
 
+/* Puts the finished rows from `first` on that have no partner between the pairs. */
+static void add_unmatched(const struct op_join *o, int first, struct pairs *p)
+{
+    int from = p->n;
+    for (int r = first; r < o->at; r++) {
+        p->n += !o->matched[r];
+    }
+    for (int r = o->at - 1, to = p->n; to > from; r--) {
+        while (from > 0 && p->streamed[from - 1] > r) {
+            p->streamed[--to] = p->streamed[--from];
+            p->kept[to] = p->kept[from];
+        }
+        if (!o->matched[r]) {
+            p->streamed[--to] = r;
+            p->kept[to] = NULL;
+        }
+    }
+}
+
 static struct status *give_matches(struct op_join *o, struct arena *a, struct batch **out)
 {
     struct pairs p = {.streamed = arena_alloc(a, sizeof(int) * BATCH_ROWS),
                       .kept = arena_alloc(a, sizeof(struct row *) * BATCH_ROWS)};
-    for (; o->at < o->batch->nrows && gather_row(o, &p); o->at++) {
+    bool gives_unmatched = o->streamed.gives_unmatched && o->is_last_block;
+    int first = o->at;
+    int room = BATCH_ROWS; /* for candidates; a row without any takes the place of one */
+    for (; o->at < o->batch->nrows && p.n < room; o->at++) {
+        int before = p.n;
+        if (!gather_row(o, &p, room < o->most_pairs ? room : o->most_pairs)) {
+            break;
+        }
         o->link = NULL;
+        room -= gives_unmatched && p.n == before;
     }
     TRY(judge(o, a, &p));
+    if (gives_unmatched) {
+        add_unmatched(o, first, &p);
+    }
     return pairs_batch(o, a, p, o->base.op.ncols, NULL, out);
 }
 
@@ -444,18 +474,9 @@ static struct status *begin_batch(struct fiber *f, struct op_join *o)
     return merge_matches(o);
 }
 
-static struct status *end_batch(struct op_join *o, struct arena *a, struct batch **out)
+static struct status *end_batch(struct op_join *o)
 {
     TRY(o->again != NULL ? merge_matches(o) : NULL);
-    if (o->streamed.gives_unmatched && o->is_last_block) {
-        struct pairs p = {0};
-        TRY(batch_sel(a, o->batch->nrows, &p.streamed));
-        for (int r = 0; r < o->batch->nrows; r++) {
-            p.streamed[p.n] = r;
-            p.n += !o->matched[r];
-        }
-        TRY(pairs_batch(o, a, p, o->base.op.ncols, NULL, out));
-    }
     o->position += (size_t)o->batch->nrows;
     o->batch = NULL;
     return NULL;
@@ -480,7 +501,7 @@ static struct status *join_run(struct fiber *f, struct op_base *base, struct bat
         } else if (o->at < o->batch->nrows) {
             TRY(give_matches(o, op_scratch(base), out));
         } else {
-            TRY(end_batch(o, op_scratch(base), out));
+            TRY(end_batch(o));
         }
     }
     return NULL;
@@ -538,6 +559,17 @@ void op_join_keep_left(struct op *join)
     struct side left = o->streamed;
     o->streamed = o->kept;
     o->kept = left;
+}
+
+struct status *op_join_load(struct fiber *f, struct op *join, bool *out_is_in_order)
+{
+    struct op_join *o = (struct op_join *)join;
+    while (o->phase == LOADING && o->split == NULL) {
+        TRY(op_turn(f, &o->base));
+        TRY(load(f, o));
+    }
+    *out_is_in_order = o->streamed.input == 0 && o->split == NULL && o->is_last_block;
+    return NULL;
 }
 
 void op_join_watch(struct op *join, join_watcher fn, void *ctx)

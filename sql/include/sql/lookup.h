@@ -34,6 +34,7 @@ struct lookup {
     int ncols; /* of the result */
     const uint32_t *types;
     int round_rows; /* at most so many outer rows at a time; 0: a batch */
+    bool keeps_order; /* the result has the order of the outer rows, whatever that is */
     int nsort;      /* the outer rows come in this order, and the result keeps it */
     const struct sort_key *sort;
     /* At least the inner rows that these outer rows may match. */

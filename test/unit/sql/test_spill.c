@@ -102,6 +102,21 @@ static struct op *make_block_join(struct trial *t)
     return sorted(t->a, join);
 }
 
+/* It is not sorted afterwards. The left side is kept only if there are files. */
+static struct op *make_ordered_join(struct trial *t)
+{
+    static const int keys[] = {0};
+    struct op *left = random_rows(t);
+    struct op *right = random_rows(t);
+    struct op *join =
+        op_join_numbered(t->a, &t->ctx, t->variant % 2 == 0 ? JOIN_SEMI : JOIN_ANTI, left, right, 1,
+                         keys, keys, call2(t->a, "op:>", number(t, 2), number(t, NCOLS + 2)));
+    if (temp_owner() != NULL && t->variant >= 2) {
+        op_join_keep_left(join);
+    }
+    return op_join_in_order(t->a, join, NCOLS);
+}
+
 static struct agg_call aggregate(struct trial *t, const char *name, int column, bool is_distinct)
 {
     struct agg_call c = {.nargs = 1, .is_distinct = is_distinct};
@@ -262,6 +277,7 @@ static void joins_agree(void **state)
     (void)state;
     agrees_with_memory(make_join, 2 * (JOIN_ANTI + 1));
     agrees_with_memory(make_block_join, 3 * (JOIN_ANTI + 1));
+    agrees_with_memory(make_ordered_join, 4);
 }
 
 static void aggregates_agree(void **state)
