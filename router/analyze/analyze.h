@@ -47,7 +47,6 @@ struct scope {
     bool refuses_sublinks;
     bool in_agg;
     bool has_agg;
-    bool is_block;                               /* of a SELECT, a VALUES or a set operation */
     struct dml *inserted;                        /* this is the RETURNING of that INSERT; or NULL */
     struct dml *merged;                          /* this is the RETURNING of that MERGE; or NULL */
     bool shares_selects, has_targets, in_having; /* how far a SELECT is: in its list, behind it */

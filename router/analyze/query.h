@@ -91,19 +91,21 @@ struct cte {
     int location;
     bool is_analyzed;
     bool is_recursive; /* WITH RECURSIVE: may name itself */
+    bool may_differ;   /* a second run could return other rows: rel_may_differ() */
+    bool is_decided;   /* by plan/shared_results.h */
     struct pnode *plan;
     const struct plan_env *env; /* in which it stands: that of a view, or the statement's */
     /* While it is analyzed. */
     bool is_open;
     bool is_begun;             /* its left side is known: it may name itself */
     bool reads_work;           /* it names another one that is open */
+    int read_work;             /* with reads_work: the number of the innermost such recursion */
     struct cte *around;        /* whose analysis this one's is a part of */
     const struct place *place; /* of the recursive term; NULL before it */
     bool is_inside;            /* it belongs to the UNION of a recursive one */
     const struct scope *uses;  /* what it uses of outer queries; or NULL */
     int self_location;         /* where it names itself; -1: nowhere yet */
     int work;                  /* number of its REL_RECURSE */
-    const struct scope *keeper; /* the block for one run of which its rows are valid */
 };
 
 /* Parts of a statement in which a recursive query must not name itself. */
@@ -148,6 +150,7 @@ struct rel {
     struct expr **conds;
     enum join_kind join;
     bool is_lateral;
+    bool keeps_order; /* JOIN: it stands for a sub-select, and must not reorder the left rows */
     bool is_listed; /* JOIN: it stands for a comma in FROM */
     bool is_paired; /* JOIN: the right side has effects, and runs only if the left one has a row */
 
@@ -178,6 +181,8 @@ struct subplan {
     enum subplan_kind kind;
     bool negate;     /* ALL: the complement of ANY is not it; evaluated as such */
     bool is_one_row; /* ALL: (a, b) = (SELECT ...): NULL without a row, an error with two */
+    bool may_differ; /* a second run could have another result: plan/shared_results.h */
+    bool *reads_work; /* by recursion: it reads those rows through a WITH query; or NULL */
     struct rel *rel;
     int nouts;
     int *outs;

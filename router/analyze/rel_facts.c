@@ -71,8 +71,9 @@ bool rel_uses(const struct rel *r, int n, const int *vars)
 /* A search of a tree with its sub-selects and correlated WITH queries. */
 struct tree_search {
     const struct query *q;
-    enum { FOR_EFFECTS, FOR_LOCKS, FOR_READER } goal;
+    enum { FOR_EFFECTS, FOR_LOCKS, FOR_READER, FOR_WORK } goal;
     int cte_id; /* FOR_READER */
+    int work;   /* FOR_WORK */
     bool found;
 };
 
@@ -97,6 +98,9 @@ static bool is_goal(const struct tree_search *s, const struct rel *r)
 {
     if (s->goal == FOR_LOCKS) {
         return r->kind == REL_LOCK || r->lock != LOCK_NONE;
+    }
+    if (s->goal == FOR_WORK) {
+        return r->kind == REL_CTE && r->cte->reads_work && r->cte->read_work == s->work;
     }
     return r->kind == REL_CTE &&
            (s->goal == FOR_EFFECTS ? cte_is_shared(r->cte) : r->cte->id == s->cte_id);
@@ -132,22 +136,24 @@ bool rel_locks_rows(const struct query *q, const struct rel *r)
     return search_rel(&(struct tree_search){.q = q, .goal = FOR_LOCKS}, r);
 }
 
+bool rel_may_differ(const struct query *q, const struct rel *r)
+{
+    return rel_has_effects(q, r) || rel_locks_rows(q, r);
+}
+
+bool rel_reads_work(const struct query *q, const struct rel *r, int work)
+{
+    return search_rel(&(struct tree_search){.q = q, .goal = FOR_WORK, .work = work}, r);
+}
+
 bool expr_reads_cte(const struct query *q, const struct expr *e, const struct cte *c)
 {
     return search_selects(&(struct tree_search){.q = q, .goal = FOR_READER, .cte_id = c->id}, e);
 }
 
-struct rel *rel_renewing_cte(struct query *q, struct rel *r, struct cte *c)
-{
-    r = rel_new(q, REL_LIMIT, r);
-    r->offset = expr_const(q->arena, TYPE_INT8, datum_int(0));
-    r->cte = c;
-    return r;
-}
-
 bool rel_limits_rows(const struct rel *limit)
 {
-    return limit->cte == NULL && (limit->limit != NULL || limit->offset != NULL);
+    return limit->limit != NULL || limit->offset != NULL;
 }
 
 bool rel_passes_rows(const struct rel *r)

@@ -13,7 +13,9 @@ bool rel_has_effects(const struct query *q, const struct rel *r);
 /* Whether it has a locking clause, so that a second run could lock and return other rows. */
 bool expr_locks_rows(const struct query *q, const struct expr *e);
 bool rel_locks_rows(const struct query *q, const struct rel *r);
-/* Whether a REL_LIMIT has a LIMIT or an OFFSET that the user has written. */
+/* Whether a second run could return other rows, for either of these reasons. */
+bool rel_may_differ(const struct query *q, const struct rel *r);
+/* Whether a REL_LIMIT has a LIMIT or an OFFSET. */
 bool rel_limits_rows(const struct rel *limit);
 /* Whether the rows of the tables below this node can be locked above it (plan/row_locks.h). */
 bool rel_passes_rows(const struct rel *r);
@@ -38,12 +40,11 @@ bool expr_is_late(const struct expr *e);
  * in a column that nobody reads. */
 bool expr_is_kept(const struct expr *e);
 
-/* Whether a WITH query depends on an outer row, and has side effects or locks, so that all its reads
- * must see the same rows. Its `keeper` ends in a REL_LIMIT whose `cte` names it, and the rows are computed
- * anew each time that this node is opened. */
+/* Whether a WITH query depends on an outer row or on a step of a recursion, and has side effects or
+ * locks, so that it is computed once for each of those (plan/shared_results.h). */
 bool cte_is_shared(const struct cte *c);
-/* Puts such a node on top of r. */
-struct rel *rel_renewing_cte(struct query *q, struct rel *r, struct cte *c);
+/* Whether r or one of its sub-selects reads a WITH query that changes with each step of this recursion. */
+bool rel_reads_work(const struct query *q, const struct rel *r, int work);
 /* Whether a sub-select of e reads c, which must be correlated. */
 bool expr_reads_cte(const struct query *q, const struct expr *e, const struct cte *c);
 

@@ -1051,8 +1051,6 @@ struct status *analyze_select_raw(struct analyzer *z, struct scope *parent,
 {
     TRY(query_step(z->q, z->f, z->margin));
     struct scope *sc = scope_new(z, parent);
-    sc->is_block = true;
-    int first_cte = z->q->nctes;
     struct cte *self = z->union_of;
     z->union_of = NULL;
     TRY(analyze_with(z, sc, s->with_clause));
@@ -1073,11 +1071,6 @@ struct status *analyze_select_raw(struct analyzer *z, struct scope *parent,
     }
     TRY(locking_check_form(z, s));
     trace_select(z, s, out);
-    for (int i = first_cte; i < z->q->nctes; i++) {
-        if (cte_is_shared(z->q->ctes[i]) && z->q->ctes[i]->keeper == sc) {
-            out->rel = rel_renewing_cte(z->q, out->rel, z->q->ctes[i]);
-        }
-    }
     if (out_scope != NULL) {
         *out_scope = sc;
     }

@@ -3,7 +3,8 @@
  *
  * A query is analyzed when it is first named. Used once, it becomes a part of its user's tree; used
  * more often, it is computed once, but where it hangs on an outer row or on the rows of a recursion:
- * then every use gets a tree of its own.
+ * then every use gets a tree of its own. A query with side effects or locks never has a second tree
+ * (plan/shared_results.h).
  *
  * A query of WITH RECURSIVE that is a UNION and names itself on the right side is a recursion
  * (REL_RECURSE): the right side reads the rows that came last (REL_WORK). Where else it names itself
@@ -215,12 +216,19 @@ static struct status *check_self(struct analyzer *z, struct cte *c, int location
     return NULL;
 }
 
+/* The query has other rows at each step of this recursion. */
+static void note_work(struct cte *c, int work)
+{
+    c->read_work = c->reads_work && c->read_work > work ? c->read_work : work;
+    c->reads_work = true;
+}
+
 static struct status *from_self(struct analyzer *z, struct cte *c, int location, struct rel **out)
 {
     TRY(check_self(z, c, location));
     c->self_location = location < 0 ? 0 : location;
     for (struct cte *o = z->open_cte; o != c; o = o->around) {
-        o->reads_work = true; /* other rows at each step */
+        note_work(o, c->work);
     }
     *out = rel_new(z->q, REL_WORK, NULL);
     (*out)->work = c->work;
@@ -246,6 +254,13 @@ struct status *cte_hint(const struct scope *sc, const char *name, struct status 
     return st;
 }
 
+/* A result column names the table and the column that it comes from, also through a WITH query. */
+static void copy_origin(struct query *q, int to, int from)
+{
+    q->vars[to].table_oid = q->vars[from].table_oid;
+    q->vars[to].attnum = q->vars[from].attnum;
+}
+
 /* What RETURNING gives, as the columns of a query. */
 static struct status *write_block(struct analyzer *z, struct cte *c, struct scope *around,
                                   struct block *out)
@@ -257,38 +272,12 @@ static struct status *write_block(struct analyzer *z, struct cte *c, struct scop
     for (int i = 0; i < d->nreturning; i++) {
         out->outs[i] = query_var_of(z->q, d->names[i], d->returning[i]);
         z->q->vars[out->outs[i]].ctid = query_ctid(z->q, d->returning[i]);
+        if (d->returning[i]->kind == EXPR_COLUMN) {
+            copy_origin(z->q, out->outs[i], d->returning[i]->index);
+        }
     }
     c->materialize = PG_QUERY__CTEMATERIALIZE__CTEMaterializeAlways;
     return NULL;
-}
-
-/* Whether a second run could return other rows. */
-static bool may_differ(const struct query *q, const struct rel *r)
-{
-    return rel_has_effects(q, r) || rel_locks_rows(q, r);
-}
-
-/* Whether all outer values that `inner` uses come from outside sc. */
-static bool has_outer_values(const struct scope *sc, const struct scope *inner)
-{
-    int found = 0;
-    for (int i = 0; i < inner->nouter; i++) {
-        for (int k = 0; k < sc->nouter; k++) {
-            found += sc->outer[k] == inner->outer[i];
-        }
-    }
-    return found == inner->nouter;
-}
-
-/* The outermost block around the query within which its outer values cannot change. */
-static const struct scope *find_keeper(const struct cte *c)
-{
-    const struct scope *keeper = c->scope;
-    const struct scope *sc = c->uses != NULL && !c->reads_work ? keeper->parent : NULL;
-    for (; sc != NULL && has_outer_values(sc, c->uses); sc = sc->parent) {
-        keeper = sc->is_block ? sc : keeper;
-    }
-    return keeper;
 }
 
 static struct status *cte_analyze(struct analyzer *z, struct cte *c)
@@ -337,13 +326,12 @@ static struct status *cte_analyze(struct analyzer *z, struct cte *c)
         scope_inherit(z, definer, sub);
         c->uses = sub;
     }
-    c->keeper = find_keeper(c);
+    c->may_differ = rel_may_differ(z->q, b.rel);
     if (sub != NULL && (sub->nouter > 0 || c->reads_work)) {
-        c->materialize = PG_QUERY__CTEMATERIALIZE__CTEMaterializeNever;
-    } else if (c->materialize == PG_QUERY__CTEMATERIALIZE__CTEMaterializeNever &&
-               may_differ(z->q, b.rel)) {
-        c->materialize =
-            PG_QUERY__CTEMATERIALIZE__CTEMaterializeDefault; /* all see the same values */
+        c->materialize = c->may_differ ? PG_QUERY__CTEMATERIALIZE__CTEMaterializeAlways
+                                       : PG_QUERY__CTEMATERIALIZE__CTEMaterializeNever;
+    } else if (c->materialize == PG_QUERY__CTEMATERIALIZE__CTEMaterializeNever && c->may_differ) {
+        c->materialize = PG_QUERY__CTEMATERIALIZE__CTEMaterializeDefault;
     }
     TRY(column_names(z, c, b.nouts, b.names, &c->names));
     c->rel = b.rel;
@@ -357,11 +345,6 @@ struct status *analyze_unread_ctes(struct analyzer *z)
     struct query *q = z->q;
     int nsubplans = q->nsubplans;
     bool has_locks = q->has_locks;
-    int nctes = q->nctes;
-    int *materialize = nctes > 0 ? ARENA_ARRAY(z->a, int, nctes) : NULL;
-    for (int i = 0; i < nctes; i++) {
-        materialize[i] = q->ctes[i]->materialize;
-    }
     for (int i = 0; i < q->nctes; i++) { /* they may have others inside */
         const struct plan_env *env = z->env;
         z->env = q->ctes[i]->env;
@@ -378,11 +361,6 @@ struct status *analyze_unread_ctes(struct analyzer *z)
     }
     q->nsubplans = nsubplans; /* nothing of them is run */
     q->has_locks = has_locks;
-    for (int i = 0; i < nctes; i++) { /* A reader that never runs must not make a query shared. */
-        if (cte_is_shared(q->ctes[i])) {
-            q->ctes[i]->materialize = materialize[i];
-        }
-    }
     return NULL;
 }
 
@@ -404,12 +382,7 @@ struct status *from_cte(struct analyzer *z, struct scope *sc, const PgQuery__Ran
         /* The queries beside and below it that read it have other rows at each step, too. */
         for (struct cte *o = z->open_cte;
              c->reads_work && o != NULL && (o->scope == c->scope || o->id > c->id); o = o->around) {
-            o->reads_work = true;
-        }
-        /* A reader in an inner block may run many times. */
-        bool is_read_again = c->refs == 2 || (c->refs == 1 && sc != c->keeper);
-        if (is_read_again && (c->uses != NULL || c->reads_work) && may_differ(z->q, c->rel)) {
-            c->materialize = PG_QUERY__CTEMATERIALIZE__CTEMaterializeAlways; /* cte_is_shared() */
+            note_work(o, c->read_work);
         }
         if (c->refs > 1 && c->materialize == PG_QUERY__CTEMATERIALIZE__CTEMaterializeNever) {
             /* Not to be computed once: every reference gets a tree of its own. */
@@ -436,6 +409,9 @@ struct status *from_cte(struct analyzer *z, struct scope *sc, const PgQuery__Ran
         z->q->vars[r->vars[i]].collation = v->collation & ~EXPR_COLLATE_EXPLICIT;
         z->q->vars[r->vars[i]].domain = v->domain;
         z->q->vars[r->vars[i]].ctid = v->ctid;
+        if (r->kind == REL_CTE) {
+            copy_origin(z->q, r->vars[i], c->outs[i]);
+        }
     }
     struct block b = {.rel = r, .nouts = c->nouts, .outs = r->vars, .names = c->names};
     if (r->kind == REL_CTE) {

@@ -124,6 +124,9 @@ struct status *run_create(struct fiber *f, const struct plan *p, struct exec *x,
     if (q->nworks > 0) {
         r->works = ARENA_ARRAY(a, struct row_list *, q->nworks);
     }
+    if (q->nslots + q->nworks > 0) {
+        r->bindings = ARENA_ARRAY(a, uint64_t, q->nslots + q->nworks);
+    }
     if (q->nctes > 0) {
         r->ctes = ARENA_ARRAY(a, struct with_rows *, q->nctes);
     }
@@ -284,9 +287,6 @@ static struct status *open_limit(struct run *r, struct arena *a, const struct pn
 {
     int64_t limit;
     struct scan_offset own = {.scan = n->left};
-    if (n->cte != NULL) {
-        cte_forget(r, n->cte);
-    }
     TRY(eval_int(r, n->limit, "LIMIT", &limit));
     TRY(eval_int(r, n->offset, "OFFSET", &own.rows));
     if (n->nsort > 0 && limit < 0) {

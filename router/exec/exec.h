@@ -20,7 +20,9 @@ struct batch_list {
 };
 
 struct subplan_run {
-    bool is_done; /* not correlated: the result is there */
+    bool is_done;        /* not correlated, or shared: the result is there */
+    uint64_t binding;    /* shared: of the outer values that it is for (read/bindings.h) */
+    struct arena *arena; /* of that result */
     struct datum value;
     struct in_set *set;    /* IN */
     struct row_list *rows; /* any other ANY or ALL; IN of several columns: the rows without a NULL */
@@ -52,6 +54,8 @@ struct run {
     struct eval_ctx eval;
     struct datum *params; /* the statement's, then the slots */
     int nparams;
+    uint64_t *bindings; /* read/bindings.h: by slot, then by recursion */
+    uint64_t last_binding;
     struct subplan_run *subplans;
     struct with_rows **ctes; /* by id */
     bool closes_ctes;        /* close_ctes() comes at the end: they are computed as they are read */

@@ -14,6 +14,7 @@
 #include "analyze/analyze.h"
 #include "analyze/rel_facts.h"
 #include "outline/outline.h"
+#include "source_order.h"
 #include "sql/entry_form.h"
 
 enum { JOINS_MAX = 16, DEPTH_MAX = 32, JOINED_ROWS_MIN = 4 };
@@ -196,10 +197,7 @@ static struct expr *join_one_row(struct outer *o, const struct expr *e)
         }
         rel_add_cond(p->q, expr_uses(r->conds[i], sp->nouter, sp->outer) ? &on : own, cond);
     }
-    struct rel *join = rel_join(p->q, JOIN_LEFT, o->rows, optimize(p, own));
-    join->nconds = on.nconds;
-    join->conds = on.conds;
-    o->rows = join_order(p, join);
+    o->rows = join_order(p, source_order_left_join(p, o->rows, optimize(p, own), &on));
     o->joins++;
     p->estimates->is_joined[e->index] = true;
     outline_note(p, OUTLINE_DECORRELATE, r);
@@ -231,10 +229,7 @@ static struct expr *join_instead(void *ctx, const struct expr *e)
     }
     double as_written = cost_by_rows(o, &x, e->args);
     struct expr *result = result_of(p, &x, e->args, groups);
-    struct rel *join = rel_join(p->q, JOIN_LEFT, o->rows, optimize(p, groups));
-    join->nconds = on.nconds;
-    join->conds = on.conds;
-    join = join_order(p, join);
+    struct rel *join = join_order(p, source_order_left_join(p, o->rows, optimize(p, groups), &on));
     if (!outline_choice(p, OUTLINE_DECORRELATE, x.filter, estimate_of(p, join)->cost < as_written)) {
         return NULL;
     }

@@ -3,6 +3,7 @@
 
 #include "access.h"
 #include "analyze/analyze.h"
+#include "analyze/rel_facts.h"
 #include "catalog/inherit.h"
 #include "peek.h"
 #include "share_groups.h"
@@ -177,7 +178,7 @@ struct rel *estimate_cte(struct planner *p, struct cte *c, double first_rows)
 {
     if (p->estimates->ctes[c->id] == NULL) {
         int repeats = p->repeats;
-        p->repeats = 0;
+        p->repeats = cte_is_shared(c);
         first_rows = fmax(first_rows, p->estimates->cte_rows[c->id]);
         p->estimates->ctes[c->id] = join_order_first(p, rel_push(p, c->rel, 0, NULL), first_rows);
         p->repeats = repeats;

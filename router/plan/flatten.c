@@ -173,6 +173,7 @@ static struct rel *hoist(struct planner *p, struct rel *r, int depth)
         }
         struct rel *join =
             rel_join(p->q, r->join, i == 0 ? base : r->left, i == 0 ? r->right : base);
+        join->keeps_order = r->keeps_order;
         struct rel *top =
             move_conditions(p, r, side, join) ? projection_above(p, r, side, base, join) : NULL;
         if (top != NULL) {

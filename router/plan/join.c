@@ -25,6 +25,7 @@ struct gathering {
     struct arena *a;
     int room;   /* for conditions */
     int joins;  /* that have been opened */
+    bool keeps_order; /* the topmost join does; below any other, no order is left to keep */
     int *owner; /* by var: which input gives it, -1 = none */
 };
 
@@ -150,16 +151,19 @@ static void gather_join(struct gathering *x, struct rel *r)
     } else {
         add_input(x, r->left, JOIN_INNER);
     }
+    bool keeps_order = x->keeps_order && r->keeps_order;
     /* A rewrite may have the joins ordered again, and then the keys of a semi join can go anywhere. */
     struct rel *outlined_keys =
-        r->join == JOIN_SEMI ? distinct_keys(x->g.p, unwrapped(r->right), r->nconds, r->conds, false)
-                             : NULL;
+        r->join == JOIN_SEMI && !keeps_order
+            ? distinct_keys(x->g.p, unwrapped(r->right), r->nconds, r->conds, false)
+            : NULL;
     if (r->join == JOIN_INNER) {
         gather(x, r, r->right);
     } else if (outlined_keys != NULL) {
         add_input(x, outlined_keys, JOIN_INNER);
     } else {
         attached = add_input(x, r->right, r->join);
+        x->g.inputs[attached].keeps_order = keeps_order;
     }
     if (r->join == JOIN_LEFT && may_fail(r)) { /* not on rows that the joins before it drop */
         for (int i = first; i < attached; i++) {
@@ -511,7 +515,7 @@ static void list_conds(const struct gathering *x, int input)
             are_own &= x->g.conds[i]->attaches == input;
         }
     }
-    if (in->kind == JOIN_SEMI && in->nconds > 0 && are_own) {
+    if (in->kind == JOIN_SEMI && !in->keeps_order && in->nconds > 0 && are_own) {
         struct expr **conds = ARENA_ARRAY(x->a, struct expr *, in->nconds);
         for (int i = 0; i < in->nconds; i++) {
             conds[i] = in->conds[i]->e;
@@ -526,6 +530,7 @@ order_joins(struct planner *p, struct rel *r, struct order_wish first, struct jo
 {
     first.nunordered = 0; /* as in build_join() */
     struct gathering x = {.g = {.p = p, .first = first, .taker = taker}, .a = p->estimates->a};
+    x.keeps_order = r->keeps_order;
     gather_join(&x, r);
     for (int i = 0; i < x.g.n; i++) {
         estimate_of(p, x.g.inputs[i].rel); /* which notes what their columns are */

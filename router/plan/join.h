@@ -30,6 +30,7 @@ struct join_cond {
 struct join_input {
     struct rel *rel;
     enum join_kind kind; /* INNER, or how it is attached */
+    bool keeps_order;    /* attached: its join must not reorder the left rows */
     struct input_set needs;
     struct rel
         *distinct; /* SEMI: its different keys, which an inner join may take instead; or NULL */

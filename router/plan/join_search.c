@@ -771,6 +771,7 @@ static struct rel *rel_of(struct order_search *s, const struct tree *t)
     struct rel *join = t->is_by_distinct ? rel_join(q, JOIN_INNER, t->right->input->distinct, left)
                                          : rel_join(q, kind_of(t->right), left, right);
     struct rel *top = join;
+    join->keeps_order = t->right->input != NULL && t->right->input->keeps_order;
     /* A lookup into a join can give its keys to any table that has a column of the class. */
     meet(s, t->left, t->right, t->x.is_lookup && t->right->input == NULL);
     for (int i = 0; i < s->nmet; i++) {

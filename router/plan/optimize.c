@@ -18,6 +18,7 @@
 #include "row_locks.h"
 #include "sharing.h"
 #include "simplify.h"
+#include "source_order.h"
 
 #include "analyze/rel_facts.h"
 #include "analyze/rights.h"
@@ -286,6 +287,9 @@ static bool unnest(struct planner *p, const struct subplan *sp, struct expr *tes
     struct cond_list inner = {0};
     while (r->kind == REL_FILTER) {
         for (int i = 0; i < r->nconds; i++) {
+            if (expr_has_effects(p->q, r->conds[i])) {
+                return false; /* It would be tested for rows that no outer row asks for. */
+            }
             cond_add(p, expr_uses(r->conds[i], sp->nouter, sp->outer) ? on : &inner, r->conds[i]);
         }
         r = r->left;
@@ -323,6 +327,13 @@ static struct rel *semi_join(struct planner *p, struct rel *left, struct expr *c
             return NULL;
         }
     }
+    bool is_per_row = false;
+    for (int i = sp->nlhs; i < e->nargs; i++) {
+        is_per_row |= uses_any(e->args[i], left);
+    }
+    if (sp->may_differ && p->repeats > 0 && !is_per_row) {
+        return NULL; /* A join would run it again each time that it is opened. */
+    }
     struct rel *right;
     struct cond_list on = {0};
     if (sp->kind == SUBPLAN_EXISTS) {
@@ -346,11 +357,11 @@ static struct rel *semi_join(struct planner *p, struct rel *left, struct expr *c
     } else {
         return NULL;
     }
-    struct rel *j = rel_join(p->q, negate ? JOIN_ANTI : JOIN_SEMI, left, right);
+    struct rel terms = {0};
     for (int i = 0; i < on.n; i++) {
-        rel_add_cond(p->q, j, on.e[i]);
+        rel_add_cond(p->q, &terms, on.e[i]);
     }
-    return j;
+    return source_order_semi_join(p, negate ? JOIN_ANTI : JOIN_SEMI, left, right, &terms);
 }
 
 /* ---- pushing terms down ---- */
@@ -386,6 +397,11 @@ static void narrow_lateral(struct planner *p, struct rel *r)
     if (r->join != JOIN_INNER || in->kind != REL_JOIN || in->join != JOIN_INNER || in->is_lateral ||
         in->is_paired) {
         return;
+    }
+    for (int i = 0; i < in->nconds; i++) {
+        if (expr_has_effects(p->q, in->conds[i]) || expr_locks_rows(p->q, in->conds[i])) {
+            return; /* Its sub-selects would no longer be shared by the rows of one run. */
+        }
     }
     bool is_left = rel_uses(in->left, r->left->nvars, r->left->vars);
     if (is_left == rel_uses(in->right, r->left->nvars, r->left->vars)) {
@@ -444,7 +460,7 @@ static bool is_computed_once(struct planner *p, const struct rel *join, const st
 {
     const struct rel *item = join->right;
     if (!rel_uses(item, join->left->nvars, join->left->vars)) {
-        return rel_has_effects(p->q, item) || equates(item, join->left, join->nconds, join->conds) ||
+        return rel_may_differ(p->q, item) || equates(item, join->left, join->nconds, join->conds) ||
                equates(item, join->left, conds->n, conds->e);
     }
     while (item->kind == REL_PROJECT || item->kind == REL_FILTER || item->kind == REL_JOIN) {
@@ -730,7 +746,7 @@ static struct rel *inline_cte(struct planner *p, struct rel *r)
     struct cte *c = r->cte;
     if (c->materialize != PG_QUERY__CTEMATERIALIZE__CTEMaterializeNever &&
         (c->refs > 1 || c->materialize == PG_QUERY__CTEMATERIALIZE__CTEMaterializeAlways ||
-         (p->repeats > 0 && (!takes_conditions(c->rel) || rel_has_effects(p->q, c->rel))))) {
+         (p->repeats > 0 && !takes_conditions(c->rel)))) {
         return NULL; /* computed once */
     }
     struct rel *pr = rel_new(p->q, REL_PROJECT, c->rel);

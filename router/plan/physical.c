@@ -238,7 +238,7 @@ struct pnode *pnode_columns(struct planner *p, struct pnode *in, int n, const in
 static void hash_test(struct planner *p, struct subplan *sp)
 {
     int n = sp->nouts;
-    if (sp->kind != SUBPLAN_ANY || sp->nouter > 0 || sp->is_one_row ||
+    if (sp->kind != SUBPLAN_ANY || (sp->nouter > 0 && !sp->may_differ) || sp->is_one_row ||
         (n > 1 && (sp->test->kind != EXPR_AND || sp->test->nargs != n))) {
         return;
     }
@@ -749,7 +749,6 @@ static struct status *build_limit(struct planner *p, struct rel *r, struct order
     struct pnode *n = pnode_new(p, P_LIMIT, in);
     n->limit = limit;
     n->offset = offset;
-    n->cte = r->cte;
     /* A shard would read up to a large limit in one page, although few rows are wanted. */
     bool is_distant = first.limit + BATCH_ROWS < estimate_taken(limit, offset) && !p->q->has_locks;
     if (limit != NULL && !is_distant && (!p->env->avoids_pushdown || p->q->has_locks)) {

@@ -110,6 +110,7 @@ static void join_terms(struct planner *p, struct rel *r, struct pnode *j, struct
     struct expr **rest = ARENA_ARRAY(p->a, struct expr *, r->nconds + 1);
     int nrest = 0;
     j->join = r->join;
+    j->keeps_order = r->keeps_order;
     j->left_keys = ARENA_ARRAY(p->a, int, r->nconds + 1);
     j->right_keys = ARENA_ARRAY(p->a, int, r->nconds + 1);
     bool skips_ties =

@@ -34,6 +34,7 @@
 #include "router/plan.h"
 #include "row_locks.h"
 #include "shard_work.h"
+#include "shared_results.h"
 #include "sharing.h"
 #include "simplify.h"
 #include "sql/extension.h"
@@ -343,6 +344,7 @@ static struct status *make(struct plan *p, struct analyzer *z, const PgQuery__No
     select_items_blank(z);
     effects_of_query(p);
     TRY(collate_groups(z));
+    TRY(shared_results_decide(q));
     TRY(claims_find_nullable(q));
     FAILPOINT_ASSERT(FP_PLAN_QUERY);
     struct plan_env pinned = *z->env;

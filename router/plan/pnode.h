@@ -112,6 +112,7 @@ struct pnode {
     enum join_kind join;
     int round_rows;  /* LOOKUP: at most so many outer rows are looked up at once; 0: a batch */
     bool keeps_left; /* JOIN (LEFT, SEMI, ANTI): the left side is the smaller one, to be hashed */
+    bool keeps_order; /* JOIN, LOOKUP: the result has the order of the left rows */
     int nkeys;
     int *left_keys, *right_keys; /* JOIN, DISTINCT_ON (left_keys) */
     int nslots;                  /* APPLY: left column to slot */

@@ -399,7 +399,7 @@ static bool streams(const struct pnode *n, bool is_left)
     case P_AGG:
         return false;
     case P_JOIN:
-        return is_left != n->keeps_left;
+        return n->keeps_left ? !is_left && !n->keeps_order : is_left;
     case P_LOOKUP:
         return is_left || (n->right->kind == P_SCAN && n->right->scan->is_point);
     case P_SETOP:

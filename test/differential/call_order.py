@@ -46,6 +46,16 @@ class Maker:
         self.rng.shuffle(items)
         return ", ".join(items)
 
+    def nested(self):
+        """A volatile sub-select or WITH query that uses neither, one or both of two outer rows. Outer values repeat."""
+        call = f"SELECT note({next(self.tags)}) + {self.pick('0', 'o.x', 'o.x', 'i.x', 'o.x + i.x')} AS v"
+        value = self.pick(f"({call})", f"cardinality(ARRAY({call} FROM t))", f"(i.x + 9 > ALL ({call}))::int", f"(i.x IN ({call}))::int",
+                          f"(WITH w AS ({call}) SELECT v + i.x FROM w)", f"(WITH w AS ({call}) SELECT p.v + q.v FROM w p, w q)",
+                          f"(SELECT ({call}) + j.x + i.x FROM t j WHERE j.x > 0 ORDER BY 1 LIMIT 1)")
+        outer = "unnest(ARRAY[1, 1, 2]) o (x)"
+        return self.pick(f"SELECT ARRAY(SELECT {value} + o.x FROM t i) FROM {outer}",
+                         f"SELECT * FROM {outer}, LATERAL (SELECT {value} + o.x FROM t i OFFSET 0) q")
+
     def statement(self):
         """No statement depends on the order of groups, or of rows that tie."""
         alone, items = self.items("2"), self.items("x")
@@ -90,8 +100,8 @@ def main():
         theirs.execute("SET jit = off; SET enable_memoize = off")
         for cursor in ours, theirs:
             cursor.execute(f"SET app.log = ''; {SCHEMA}; SELECT nextval('s')")
-        for _ in range(args.statements):
-            sql = Maker(rng).statement()
+        for number in range(args.statements):
+            sql = Maker(rng).statement() if number < args.statements * 0.8 else Maker(rng).nested()
             got, right = outcome(ours, sql), outcome(theirs, sql)
             assert not isinstance(right[0], str), (sql, right)
             if got != right:

@@ -12,10 +12,12 @@ import sys
 import psycopg2
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "integration"))
+import source_order  # noqa: E402
 from cluster import Cluster  # noqa: E402
 from postgres import Postgres, report_difference, split_seeds  # noqa: E402
 
 ROUND = 100
+ORDERED = 25  # further queries of a round, from source_order.py
 NUMBERS = ("id", "a", "b", "c")
 # Plans that a run has to meet, or it has not tested what it is there for.
 SHAPES = {"lookup": "Lookup Join", "semi": r"\(Semi", "anti": r"\(Anti", "index-only": "Index Only",
@@ -118,9 +120,9 @@ def run_round(seed, ours, theirs, counts):
         ours.execute(sql)
         if "n_distinct" not in sql:
             theirs.execute(sql)
-    for _ in range(ROUND):
-        sql = Maker(rng).query()
-        right = ask(theirs, f"SET LOCAL statement_timeout = 150; SET LOCAL jit = off; {sql}")
+    texts = [[Maker(rng).query()] * 2 for _ in range(ROUND)] + [source_order.query(rng) for _ in range(ORDERED)]
+    for sql, reference in texts:
+        right = ask(theirs, f"SET LOCAL statement_timeout = 150; SET LOCAL jit = off; {reference}")
         if isinstance(right, str):  # too many rows, or a FULL JOIN that it has no plan for
             counts["left out"] += 1
             continue

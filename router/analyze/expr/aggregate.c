@@ -95,20 +95,6 @@ static struct scope *agg_owner(const struct query *q, struct scope *written, int
     return sc;
 }
 
-/* The sub-selects of e move out of the block `left`, so they must renew the WITH queries in them. */
-static void renew_ctes(struct query *q, const struct scope *left, const struct expr *e)
-{
-    for (int i = 0; e->kind == EXPR_SUBPLAN && i < q->nctes; i++) {
-        struct cte *c = q->ctes[i];
-        if (c->keeper == left && cte_is_shared(c) && expr_reads_cte(q, e, c)) {
-            q->subplans[e->index]->rel = rel_renewing_cte(q, q->subplans[e->index]->rel, c);
-        }
-    }
-    for (int i = 0; i < e->nargs; i++) {
-        renew_ctes(q, left, e->args[i]);
-    }
-}
-
 static const char no_srf_in_aggregates[] =
     "aggregate function calls cannot contain set-returning function calls";
 
@@ -236,11 +222,6 @@ static struct status *agg_add(struct analyzer *z, struct scope *sc, const int *o
     int nexprs;
     struct expr **exprs = row_exprs(z, call, &nexprs);
     struct scope *owner = agg_owner(z->q, sc, nexprs, exprs);
-    for (const struct scope *left = sc; left != owner; left = left->parent) {
-        for (int i = 0; i < nexprs; i++) {
-            renew_ctes(z->q, left, exprs[i]);
-        }
-    }
     if (owner->place != NULL) {
         return at(
             z,

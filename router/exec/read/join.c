@@ -197,13 +197,17 @@ struct status *join_open(struct run *r, struct arena *a, const struct pnode *n, 
     }
     struct op *left = NULL, *right = NULL;
     TRY(open_sides(r, a, n, &left, &right));
-    *out = op_join(a, &r->eval, n->join, left, right, n->nkeys, n->left_keys, n->right_keys,
-                   n->filter);
+    struct op *join = n->keeps_order
+                          ? op_join_numbered(a, &r->eval, n->join, left, right, n->nkeys,
+                                             n->left_keys, n->right_keys, n->filter)
+                          : op_join(a, &r->eval, n->join, left, right, n->nkeys, n->left_keys,
+                                    n->right_keys, n->filter);
+    *out = n->keeps_order ? op_join_in_order(a, join, left->ncols) : join;
     if (n->keeps_left) {
-        op_join_keep_left(*out);
+        op_join_keep_left(join);
     }
     if (reduces) {
-        op_join_watch(*out, learn_rows, first);
+        op_join_watch(join, learn_rows, first);
     }
     return NULL;
 }

@@ -8,6 +8,7 @@
 #include "analyze/analyze_limits.h"
 #include "base/check.h"
 #include "base/temp.h"
+#include "bindings.h"
 #include "catalog/system.h"
 #include "demand.h"
 #include "nodes.h"
@@ -86,14 +87,14 @@ struct apply {
     const struct pnode *n;
     struct batch *b;
     int row;
+    uint64_t binding; /* of that row */
     struct arena *round;
 };
 
 static void apply_slots(struct apply *o)
 {
     for (int i = 0; i < o->n->nslots; i++) {
-        o->r->params[o->r->plan->q->nparams + o->n->slots[i]] =
-            o->b->cols[o->n->slot_cols[i]][o->row];
+        slot_bind(o->r, o->n->slots[i], o->b->cols[o->n->slot_cols[i]][o->row], o->binding);
     }
 }
 
@@ -116,6 +117,7 @@ static struct status *apply_begin(struct fiber *f, struct apply *o)
             return NULL;
         }
     }
+    o->binding = binding_new(o->r);
     apply_slots(o);
     struct batch **one = ARENA_ARRAY(o->round, struct batch *, 1);
     one[0] = batch_shell(o->round, n->left->ncols, n->left->types, 1);
@@ -260,6 +262,7 @@ struct op *op_lookup(struct run *r, struct arena *a, const struct pnode *n, stru
                        .ncols = n->ncols,
                        .types = n->types,
                        .round_rows = n->round_rows,
+                       .keeps_order = n->keeps_order,
                        .nsort = n->nsort,
                        .sort = n->sort,
                        .open = open_inner,

@@ -10,7 +10,4 @@ struct status *lookup_scan(struct run *r, struct arena *a, const struct pnode *n
 /* The rows that pass the condition, which must be the first ones. The others are not read. */
 struct op *op_prefix(struct arena *a, struct eval_ctx *ctx, struct op *in, const struct expr *cond);
 
-/* with.c: frees the rows of a WITH query that has no open reader. See cte_is_shared(). */
-void cte_forget(struct run *r, const struct cte *c);
-
 #endif

@@ -4,7 +4,9 @@
  * One that uses nothing of the outer row runs once per execution; IN keeps its
  * rows in a set. One that does use it gets the values in its slots and runs again for each
  * outer row, in an arena of its own, unless its answer to those values is remembered (memo.h). Its
- * result lives as long as any other value that is computed for that row.
+ * result lives as long as any other value that is computed for that row. If it has side effects or
+ * locks and uses only the values of queries further out, it runs once for each of their bindings
+ * (bindings.h).
  *
  * (a, b) = (SELECT ...) has an expression for each column, and each is evaluated for all rows before
  * the next one: the rows are kept by their number until all columns have had them, so that the
@@ -15,6 +17,7 @@
 #include "base/check.h"
 #include "base/scoped.h"
 #include "base/turn.h"
+#include "bindings.h"
 #include "demand.h"
 #include "memo.h"
 #include "sql/array.h"
@@ -238,29 +241,29 @@ static struct status *key_source_run(struct fiber *f, struct op_base *base, stru
     return NULL;
 }
 
-static struct row_list *row_list_new(struct run *r)
+static struct row_list *row_list_new(struct arena *a)
 {
-    struct row_list *rows = ARENA_NEW(r->arena, struct row_list);
-    row_list_init(rows, op_arena(r->arena));
+    struct row_list *rows = ARENA_NEW(a, struct row_list);
+    row_list_init(rows, op_arena(a));
     return rows;
 }
 
 static struct status *keep_rows(struct run *r, const struct subplan *sp, struct op *op,
                                 struct subplan_run *sr)
 {
-    sr->rows = sp->nhashed != 1 ? row_list_new(r) : NULL;
-    sr->with_nulls = sp->nhashed > 1 ? row_list_new(r) : NULL;
+    sr->rows = sp->nhashed != 1 ? row_list_new(sr->arena) : NULL;
+    sr->with_nulls = sp->nhashed > 1 ? row_list_new(sr->arena) : NULL;
     if (sp->nhashed > 0) {
-        uint32_t *type = ARENA_NEW(r->arena, uint32_t);
+        uint32_t *type = ARENA_NEW(sr->arena, uint32_t);
         *type = sp->nhashed > 1                              ? TYPE_BYTEA
                 : is_key_type(TYPE_INT8, sp->hash_rhs[0]->type) ? TYPE_INT8
                                                                 : sp->hash_rhs[0]->type;
-        struct key_source *keys = op_alloc(r->arena, sizeof(*keys), 1, type, key_source_run);
+        struct key_source *keys = op_alloc(sr->arena, sizeof(*keys), 1, type, key_source_run);
         keys->base.inputs[0] = op;
         keys->r = r;
         keys->sp = sp;
         keys->sr = sr;
-        return in_set_build(r->f, r->arena, &keys->base.op, &sr->set);
+        return in_set_build(r->f, sr->arena, &keys->base.op, &sr->set);
     }
     struct batch *b = NULL;
     do {
@@ -309,21 +312,48 @@ static struct status *set_probe(struct run *r, const struct subplan *sp,
     return key.is_null && !out->is_null ? test_rows(r, sp, sr->rows, lhs, out) : NULL;
 }
 
+/* The highest binding that the result depends on. A run advances those of its own recursions. */
+static uint64_t binding_of(const struct run *r, const struct subplan *sp)
+{
+    uint64_t binding = binding_of_vars(r, sp->nouter, sp->outer);
+    for (int work = 0; sp->reads_work != NULL && work < r->plan->q->nworks; work++) {
+        if (sp->reads_work[work] && *binding_of_work(r, work) > binding) {
+            binding = *binding_of_work(r, work);
+        }
+    }
+    return binding;
+}
+
+/* Whether one result serves for the whole run. */
+static bool runs_once(const struct subplan *sp)
+{
+    return sp->nouter == 0 && sp->reads_work == NULL;
+}
+
 static struct status *run_cached(struct run *r, const struct subplan *sp, struct subplan_run *sr)
 {
-    if (sr->is_done) {
+    if (sr->is_done && sr->binding == binding_of(r, sp)) {
         return NULL;
     }
+    if (runs_once(sp)) {
+        sr->arena = r->arena;
+    } else if (sr->arena == NULL) {
+        sr->arena = op_arena(r->arena);
+    } else {
+        arena_reset(sr->arena);
+    }
+    sr->is_done = false;
     if (sp->kind == SUBPLAN_ANY || sp->kind == SUBPLAN_ALL) {
         struct op *op = NULL;
-        TRY(run_open(r, r->arena, sp->plan, &op));
+        TRY(run_open(r, sr->arena, sp->plan, &op));
         struct status *st = keep_rows(r, sp, op, sr);
         op_close(op);
         TRY(op_budget_hint(st, "sub-select"));
     } else {
-        TRY(run_once(r, r->arena, sp, NULL, r->arena, &sr->value));
+        TRY(run_once(r, sr->arena, sp, NULL, sr->arena, &sr->value));
     }
     sr->is_done = true;
+    sr->binding = binding_of(r, sp);
     return NULL;
 }
 
@@ -398,34 +428,54 @@ static struct status *run_correlated(struct run *r, const struct expr *e, const 
     return st;
 }
 
+/* Puts the outer values into their slots. Returns whether one of them comes from the row for which e
+ * is evaluated. The others come from slots, and keep their bindings. */
+static bool bind_outer(struct run *r, const struct expr *e, const struct datum *outer)
+{
+    const struct query *q = r->plan->q;
+    const struct subplan *sp = q->subplans[e->index];
+    bool is_of_row = false;
+    for (int i = 0; i < sp->nouter; i++) {
+        const struct expr *arg = e->args[sp->nlhs + i];
+        bool is_slot = arg->kind == EXPR_PARAM && arg->index >= q->nparams;
+        slot_bind(r, q->vars[sp->outer[i]].slot, outer[sp->nlhs + i],
+                  is_slot ? r->bindings[arg->index - q->nparams] : binding_new(r));
+        is_of_row |= !is_slot;
+    }
+    return is_of_row;
+}
+
+/* The value is copied if a next run of the sub-select may free it. */
+static struct status *give_value(const struct subplan *sp, type_oid type, struct datum value,
+                                 struct arena *result, struct datum *out)
+{
+    *out = value;
+    if (!runs_once(sp) && !value.is_null && !type_find(type)->is_inline) {
+        TRY(arena_reserve(result, value.len));
+        *out = datum_copy(result, type, &value);
+    }
+    return NULL;
+}
+
 struct status *subplan_eval(void *ctx, const struct expr *e, const struct datum *outer,
                             struct arena *result, struct datum *out)
 {
     struct run *r = ctx;
-    const struct query *q = r->plan->q;
-    const struct subplan *sp = q->subplans[e->index];
+    const struct subplan *sp = r->plan->q->subplans[e->index];
     struct subplan_run *sr = &r->subplans[e->index];
     TRY(fiber_check(r->f));
-    for (int i = 0; i < sp->nouter; i++) {
-        r->params[q->nparams + q->vars[sp->outer[i]].slot] = outer[sp->nlhs + i];
-    }
+    bool is_of_row = bind_outer(r, e, outer);
     if (sp->kind == SUBPLAN_ROW) {
         struct datum *row;
         TRY(memo_row(r, sp, sr, outer[0].i, outer, &row));
-        *out = row[outer[0].i];
-        if (sp->nouter > 0 && !out->is_null && !type_find(e->type)->is_inline) {
-            TRY(arena_reserve(result, out->len));
-            *out = datum_copy(result, e->type, out);
-        }
-        return NULL;
+        return give_value(sp, e->type, row[outer[0].i], result, out);
     }
-    if (sp->nouter > 0) {
+    if (is_of_row || (sp->nouter > 0 && !sp->may_differ)) {
         return run_correlated(r, e, outer, result, out);
     }
     TRY(run_cached(r, sp, sr));
     if (sp->kind != SUBPLAN_ANY && sp->kind != SUBPLAN_ALL) {
-        *out = sr->value;
-        return NULL;
+        return give_value(sp, e->type, sr->value, result, out);
     }
     return sr->set != NULL ? set_probe(r, sp, sr, outer, out)
                            : test_rows(r, sp, sr->rows, outer, out);

@@ -10,8 +10,10 @@
  */
 #include "exec/exec.h"
 
+#include "analyze/analyze.h"
 #include "analyze/rel_facts.h"
 #include "base/turn.h"
+#include "bindings.h"
 #include "nodes.h"
 #include "singly.h"
 #include "sql/row_list.h"
@@ -27,6 +29,7 @@ struct with_rows {
     struct row_list rows;
     struct with_index *indexes;
     struct arena *arena; /* of the source and the rows of a WITH query */
+    uint64_t binding;    /* of the outer values that the rows are for */
     bool is_open;
 };
 
@@ -141,6 +144,21 @@ static struct status *compute_all(struct fiber *f, struct with_rows *w)
     return st;
 }
 
+/* Drops the rows of a shared query if they are for an earlier outer row or step. Their readers have
+ * been closed by then, because they are part of what runs for that row or step. */
+static void renew(struct run *r, const struct cte *c, struct with_rows *w)
+{
+    uint64_t binding = c->uses != NULL ? binding_of_vars(r, c->uses->nouter, c->uses->outer) : 0;
+    if (c->reads_work && *binding_of_work(r, c->read_work) > binding) {
+        binding = *binding_of_work(r, c->read_work);
+    }
+    if (binding != w->binding) {
+        op_close(w->source);
+        arena_reset(w->arena);
+        *w = (struct with_rows){.arena = w->arena, .binding = binding};
+    }
+}
+
 struct status *op_cte(struct run *r, struct arena *a, const struct pnode *n, struct op **out)
 {
     if (n->cte->dml != NULL) {
@@ -150,6 +168,9 @@ struct status *op_cte(struct run *r, struct arena *a, const struct pnode *n, str
     if (w == NULL) {
         w = ARENA_NEW(r->arena, struct with_rows);
         w->arena = cte_is_shared(n->cte) ? op_arena(r->arena) : r->arena;
+    }
+    if (cte_is_shared(n->cte)) {
+        renew(r, n->cte, w);
     }
     if (!w->is_open) {
         row_list_init(&w->rows, op_arena(w->arena));
@@ -170,16 +191,6 @@ struct status *op_cte(struct run *r, struct arena *a, const struct pnode *n, str
     TRY(is_indexed ? find_matches(o, a, n) : NULL);
     *out = &o->base.op;
     return NULL;
-}
-
-void cte_forget(struct run *r, const struct cte *c)
-{
-    struct with_rows *w = r->ctes[c->id];
-    if (w != NULL) {
-        op_close(w->source);
-        arena_reset(w->arena);
-        *w = (struct with_rows){.arena = w->arena};
-    }
 }
 
 void close_ctes(struct run *r)
@@ -235,6 +246,7 @@ static struct status *next_step(void *ctx, struct arena *a, struct row_list *row
 {
     struct recursion *c = ctx;
     c->r->works[c->n->work] = rows;
+    *binding_of_work(c->r, c->n->work) = binding_new(c->r);
     return run_open(c->r, a, c->n->right, out);
 }
 

@@ -18,6 +18,7 @@
 #include "bulk/sorter.h"
 #include "changed.h"
 #include "exclusion.h"
+#include "exec/read/bindings.h"
 #include "exec/read/cleared_rows.h"
 #include "exec/read/singly.h"
 #include "pending.h"
@@ -300,7 +301,7 @@ static void set_xmax(struct run *r, const struct plan_write *pw, bool is_updated
 {
     const struct query *q = r->plan->q;
     if (pw->dml->xmax != NULL) {
-        r->params[q->nparams + q->vars[pw->dml->xmax->index].slot] = datum_int(is_updated);
+        slot_bind(r, q->vars[pw->dml->xmax->index].slot, datum_int(is_updated), binding_new(r));
     }
 }
 

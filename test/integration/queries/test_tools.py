@@ -263,6 +263,13 @@ def view_origins(ours, theirs):
         return entries
     same(ours, theirs, ask, ["seen", "odd", "grouped", "both_ids", "kept"])
 
+    def origins(w, sql):
+        found = re.findall(rb"[a-z]+\0(.{6}).{12}", dict(w.query(sql))[b"T"][2:], re.DOTALL)
+        return [(value(w, f"SELECT {table}::regclass"), column) for table, column in (struct.unpack(">Ih", f) for f in found)]
+    same(ours, theirs, origins, ["WITH w AS (SELECT s, id, id + 1 AS next FROM t) SELECT * FROM w, w AS again",
+                                 "WITH w AS (DELETE FROM t WHERE false RETURNING s, -id AS minus), v AS (TABLE w) TABLE v",
+                                 "WITH RECURSIVE r AS (SELECT id FROM t UNION SELECT id FROM r) TABLE r"])
+
 
 # ---- xmin ----
 

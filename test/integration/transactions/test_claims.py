@@ -417,6 +417,8 @@ def a_claim_runs_once(c):
     for sql in (f"WITH f AS NOT MATERIALIZED ({free.format(0)}) {twice}",
                 f"SELECT z.* {outer}, LATERAL (WITH f AS ({own}) {twice}) z",
                 f"SELECT z.* {outer}, LATERAL (WITH f AS ({own}) {again}) z",
+                f"SELECT z.* {outer}, LATERAL (SELECT min(x), max(x) FROM (SELECT ({own}) + {wait.format('0 * n')} x "
+                "FROM generate_series(1, 2) n) s) z",
                 f"SELECT 2, nullif(({own}), 1 + {wait.format('k')}) {outer}"):
         query(holder, "BEGIN; SELECT pg_advisory_xact_lock(7) FROM plain WHERE id = 1 FOR UPDATE")
         with ThreadPoolExecutor(1) as pool:

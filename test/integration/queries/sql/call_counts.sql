@@ -98,3 +98,19 @@ SELECT ARRAY(WITH RECURSIVE r (n) AS (SELECT 1 UNION ALL (WITH x AS (SELECT n FR
 WITH RECURSIVE r (n) AS (SELECT 1 UNION ALL (WITH x AS (SELECT n FROM r WHERE n < 3), w AS (SELECT max(n) AS n FROM x) SELECT w.n + 1 FROM x, w)) TABLE r LIMIT 5;
 DROP TABLE once_t;
 DROP SEQUENCE once;
+-- So does a sub-select, also if outer rows are equal.
+CREATE SEQUENCE n; CREATE TABLE o AS SELECT unnest('{1,1,2}'::int[]) k; CREATE TABLE i (id int PRIMARY KEY); INSERT INTO i VALUES (1), (2), (3); ANALYZE o, i
+SELECT ARRAY(SELECT (SELECT nextval('n') + 0 * k) FROM i) FROM o
+SELECT ARRAY(SELECT (SELECT nextval('n') || repeat('x', k)) FROM i) FROM o
+SELECT ARRAY(SELECT ARRAY(SELECT (SELECT nextval('n') + 0 * k) + 0 * i.id FROM i j) FROM i) FROM o
+SELECT (SELECT k), s.* FROM (VALUES (1), (2)) o (k), LATERAL (SELECT id, (SELECT nextval('n') + 0 * k) FROM i OFFSET 0) s
+SELECT ARRAY(SELECT id IN (SELECT k + 0 * nextval('n')) FROM i), currval('n') FROM o
+SELECT ARRAY(SELECT id FROM i WHERE EXISTS (SELECT WHERE nextval('n') > k)), currval('n') FROM o
+SELECT k FROM o WHERE EXISTS (SELECT FROM i WHERE id = k + 10 AND nextval('n') + id > 0); SELECT currval('n')
+WITH w AS (SELECT nextval('n') v) SELECT (WITH u AS (SELECT v, k, random() FROM w) SELECT p.v + q.k FROM u p, u q) FROM o
+WITH w AS (SELECT nextval('n') v) SELECT (SELECT count(*) FROM i WHERE id >= k AND id IN (SELECT v * 0 + 2 FROM w)), currval('n') FROM o
+WITH RECURSIVE r (m) AS (SELECT 1 UNION ALL (WITH w AS (SELECT m, random() FROM r) SELECT (SELECT max(m) FROM w) + 1 FROM w WHERE m < 4)) TABLE r LIMIT 6
+CREATE TABLE u (id int PRIMARY KEY, v bigint[]); INSERT INTO u VALUES (1), (2)
+UPDATE u SET v = ARRAY(SELECT (SELECT nextval('n') + 0 * u.id) FROM i) RETURNING *
+UPDATE u SET v = (WITH w AS (SELECT nextval('n') + u.id x FROM i) SELECT v || x FROM w LIMIT 1) RETURNING *
+INSERT INTO u VALUES (2), (3) ON CONFLICT (id) DO UPDATE SET v = '{}' RETURNING id, (SELECT nextval('n') + (xmax = 0)::int)

@@ -22,3 +22,8 @@ SELECT count(*) FROM attribute WHERE val::int > 4 AND k > 0
 SELECT count(*) FROM attribute WHERE 5 / k > 4 AND val <> '' AND k IN (1, 2)
 SELECT count(*) FROM attribute WHERE val::int + 1 > 4 AND day > current_date - 200
 DELETE FROM attribute WHERE val::int > 4 AND k BETWEEN 1 AND 2
+-- A query without a join keeps the order of its source.
+CREATE TABLE runner (id int PRIMARY KEY, name text, club int); INSERT INTO runner SELECT n, 'runner ' || n, n % 700 FROM generate_series(1, 3000) n; ANALYZE runner
+SELECT ARRAY(SELECT (SELECT name FROM runner WHERE id = lane) FROM unnest(ARRAY[9, 7000, 12, 5]) lane)
+SELECT ARRAY(SELECT (lane, place, (SELECT max(id) FROM runner WHERE club = lane))::text FROM unnest(ARRAY[9, 7000, NULL, 12, 5]) WITH ORDINALITY u (lane, place))
+SELECT ARRAY(SELECT lane FROM unnest(ARRAY[9, 7000, 12, 5]) lane WHERE EXISTS (SELECT FROM runner WHERE club = lane OFFSET 0)), ARRAY(SELECT lane FROM unnest(ARRAY[9, 7000, 12, 5]) lane WHERE EXISTS (SELECT FROM runner WHERE id = lane))
