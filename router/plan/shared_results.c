@@ -57,9 +57,59 @@ static struct repetition for_outer_values(int nvars, const int *vars)
         .kind = nvars > 0 ? FOR_ANY_VAR : NOT_REPEATED, .nvars = nvars, .vars = vars};
 }
 
-static struct status *visit(const struct rel *r, struct repetition around, bool *may_differ);
+/* The column of an outer query that a subquery in FROM only passes on as this var of r; or NULL. */
+static struct expr *outer_column_behind(const struct rel *r, int var)
+{
+    while (r != NULL && rel_has_var(r, var)) {
+        if (r->kind == REL_PROJECT) {
+            struct expr *e = r->exprs[layout_find(r->nvars, r->vars, var)];
+            if (e->kind != EXPR_COLUMN || !rel_has_var(r->left, e->index)) {
+                return e->kind == EXPR_COLUMN ? e : NULL;
+            }
+            var = e->index;
+        } else if (r->kind != REL_FILTER && (r->kind != REL_JOIN || r->join != JOIN_INNER)) {
+            return NULL;
+        }
+        r = r->kind == REL_JOIN && !r->is_lateral && rel_has_var(r->right, var) ? r->right
+                                                                                : r->left;
+    }
+    return NULL;
+}
 
-static struct status *visit_cte(struct cte *c, struct repetition around, bool *may_differ)
+struct input {
+    const struct query *q;
+    const struct rel *rows;
+};
+
+/* PostgreSQL merges such a subquery into its parent, whose sub-selects then use the outer column. */
+static void pass_outer_columns(struct expr **e, void *ctx)
+{
+    const struct input *in = ctx;
+    const struct subplan *sp = (*e)->kind == EXPR_SUBPLAN ? in->q->subplans[(*e)->index] : NULL;
+    for (int i = 0; sp != NULL && sp->may_differ && i < sp->nouter; i++) {
+        struct expr **arg = &(*e)->args[sp->nlhs + i];
+        struct expr *outer =
+            (*arg)->kind == EXPR_COLUMN ? outer_column_behind(in->rows, (*arg)->index) : NULL;
+        *arg = outer != NULL ? outer : *arg;
+    }
+}
+
+static void visit_exprs(const struct query *q, const struct rel *r)
+{
+    struct input in = {q, r->left};
+    for (int i = 0; r->kind == REL_PROJECT && i < r->nexprs; i++) {
+        expr_walk(&r->exprs[i], pass_outer_columns, &in);
+    }
+    for (int i = 0; r->kind == REL_FILTER && i < r->nconds; i++) {
+        expr_walk(&r->conds[i], pass_outer_columns, &in);
+    }
+}
+
+static struct status *visit(const struct query *q, const struct rel *r, struct repetition around,
+                            bool *may_differ);
+
+static struct status *visit_cte(const struct query *q, struct cte *c, struct repetition around,
+                                bool *may_differ)
 {
     if (c->is_decided || c->dml != NULL) {
         return NULL;
@@ -76,19 +126,23 @@ static struct status *visit_cte(struct cte *c, struct repetition around, bool *m
     if (c->materialize == PG_QUERY__CTEMATERIALIZE__CTEMaterializeNever ||
         (c->materialize != PG_QUERY__CTEMATERIALIZE__CTEMaterializeAlways && c->refs == 1)) {
         *may_differ |= c->may_differ; /* It may become a part of its reader. */
-        return visit(c->rel, around, may_differ);
+        return visit(q, c->rel, around, may_differ);
     }
     struct repetition own = {.kind = cte_is_shared(c) ? FOR_SHARED_QUERY : NOT_REPEATED};
-    return visit(c->rel, own, &(bool){false});
+    return visit(q, c->rel, own, &(bool){false});
 }
 
 /* Sets *may_differ if such a WITH query may be inlined into the tree. */
-static struct status *visit(const struct rel *r, struct repetition around, bool *may_differ)
+static struct status *visit(const struct query *q, const struct rel *r, struct repetition around,
+                            bool *may_differ)
 {
     TRY(stack_check());
     for (; r != NULL; r = r->left) {
+        if (around.kind != NOT_REPEATED) {
+            visit_exprs(q, r);
+        }
         if (r->kind == REL_CTE) {
-            TRY(visit_cte(r->cte, around, may_differ));
+            TRY(visit_cte(q, r->cte, around, may_differ));
         }
         struct repetition right = around;
         if (r->kind == REL_RECURSE) {
@@ -97,14 +151,14 @@ static struct status *visit(const struct rel *r, struct repetition around, bool 
             right = (struct repetition){
                 .kind = FOR_ALL_VARS, .nvars = r->left->nvars, .vars = r->left->vars};
         }
-        TRY(visit(r->right, right, may_differ));
+        TRY(visit(q, r->right, right, may_differ));
     }
     return NULL;
 }
 
-static struct status *visit_statement(const struct block *b)
+static struct status *visit_statement(const struct query *q, const struct block *b)
 {
-    return visit(b->rel, (struct repetition){.kind = NOT_REPEATED}, &(bool){false});
+    return visit(q, b->rel, (struct repetition){.kind = NOT_REPEATED}, &(bool){false});
 }
 
 static void find_works(struct query *q, struct subplan *sp)
@@ -123,12 +177,12 @@ struct status *shared_results_decide(struct query *q)
         if (sp->may_differ && q->nworks > 0) {
             find_works(q, sp);
         }
-        TRY(visit(sp->rel, for_outer_values(sp->nouter, sp->outer), &sp->may_differ));
+        TRY(visit(q, sp->rel, for_outer_values(sp->nouter, sp->outer), &sp->may_differ));
     }
     for (int i = 0; i < q->nctes; i++) {
         if (q->ctes[i]->dml != NULL) {
-            TRY(visit_statement(&q->ctes[i]->dml->block));
+            TRY(visit_statement(q, &q->ctes[i]->dml->block));
         }
     }
-    return visit_statement(q->dml != NULL ? &q->dml->block : &q->block);
+    return visit_statement(q, q->dml != NULL ? &q->dml->block : &q->block);
 }

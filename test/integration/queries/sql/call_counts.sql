@@ -103,6 +103,7 @@ CREATE SEQUENCE n; CREATE TABLE o AS SELECT unnest('{1,1,2}'::int[]) k; CREATE T
 SELECT ARRAY(SELECT (SELECT nextval('n') + 0 * k) FROM i) FROM o
 SELECT ARRAY(SELECT (SELECT nextval('n') || repeat('x', k)) FROM i) FROM o
 SELECT ARRAY(SELECT ARRAY(SELECT (SELECT nextval('n') + 0 * k) + 0 * i.id FROM i j) FROM i) FROM o
+SELECT ARRAY(SELECT (SELECT nextval('n') + x) FROM (SELECT k AS x FROM i) s), ARRAY(SELECT (SELECT nextval('n') * 0 + x) FROM i LEFT JOIN (SELECT id, k AS x FROM i WHERE id = 2) s USING (id) ORDER BY id) FROM o
 SELECT (SELECT k), s.* FROM (VALUES (1), (2)) o (k), LATERAL (SELECT id, (SELECT nextval('n') + 0 * k) FROM i OFFSET 0) s
 SELECT ARRAY(SELECT id IN (SELECT k + 0 * nextval('n')) FROM i), currval('n') FROM o
 SELECT ARRAY(SELECT id FROM i WHERE EXISTS (SELECT WHERE nextval('n') > k)), currval('n') FROM o
