@@ -9,8 +9,6 @@ const DRAFT = 'sherd.draft';
 const AUTHOR = 'sherd.draft-author';
 const MAY_HAVE_COMMITTED = /^(40003|08|57P)/;
 
-/** The length of the statement at the end of the draft that the editor selects when it is opened next. */
-let addedLength = 0;
 /** For each run that has not ended, a sentence on how it has. @type {Set<Promise<string>>} */
 const endings = new Set();
 
@@ -22,13 +20,11 @@ export function claimDraft(user) {
   }
 }
 
-/** Puts a statement below the editor's text. It will be selected, so that it runs alone. @param {string} sql */
+/** Puts a statement below the editor's text, and comments that text out, so that it runs alone. @param {string} sql */
 export function addToDraft(sql) {
   const draft = sessionStorage.getItem(DRAFT) ?? '';
-  if (!`\n\n${draft}`.endsWith(`\n\n${sql}`)) {
-    sessionStorage.setItem(DRAFT, draft.trim() === '' ? sql : `${draft}\n\n${sql}`);
-  }
-  addedLength = sql.replaceAll('\r\n', '\n').length; // as a textarea counts
+  const earlier = (`\n\n${draft}`.endsWith(`\n\n${sql}`) ? draft.slice(0, -sql.length) : draft).trimEnd();
+  sessionStorage.setItem(DRAFT, earlier === '' ? sql : `${earlier.replace(/(?<=^|[\r\n])(?!--|[\r\n])/g, '-- ')}\n\n${sql}`);
 }
 
 /** It is shown after the login has ended, and so has nothing from the statements. @param {import('./types').Outcome} outcome */
@@ -134,14 +130,9 @@ export function createEditor(database) {
   }
 
   text.value = sessionStorage.getItem(DRAFT) ?? '';
-  if (addedLength > 0) {
-    text.setSelectionRange(text.value.length - addedLength, text.value.length);
-    addedLength = 0;
-    queueMicrotask(() => { // once it is on the page
-      text.focus();
-      text.scrollTop = text.scrollHeight;
-    });
-  }
+  queueMicrotask(() => { // once it is on the page
+    text.scrollTop = text.scrollHeight;
+  });
   text.oninput = () => sessionStorage.setItem(DRAFT, text.value);
   text.onkeydown = (event) => {
     if (event.key === 'Enter' && (event.ctrlKey || event.metaKey)) {

@@ -294,14 +294,14 @@ def open_editor(b):
 
 def draft_is_kept(c, b):
     open_editor(b)
-    b.type("#editor textarea", "DELETE FROM accounts;")
+    b.type("#editor textarea", "SELECT;\nDELETE FROM accounts;")
     for _ in range(2):
         b.click(".tabs a", "Tables")
         b.click("#tables a", "accounts")
         b.click("#editor button", "Run")
         b.see("#result", "20 rows")
         text = b.run("find('textarea').value")
-        expect(re.fullmatch(r"DELETE FROM accounts;\n\nSELECT [^;]*accounts[^;]*;", text), text)
+        expect(re.fullmatch(r"-- SELECT;\n-- DELETE FROM accounts;\n\nSELECT [^;]*accounts[^;]*;", text), text)
     expect(query(c.login(), "SELECT count(*) FROM accounts") == [(20,)], "the earlier text has run too")
 
 
