@@ -5,7 +5,7 @@ sherd_test(test_pgwire
           ${SHERD_FRONTEND}/batch.c ${SHERD_FRONTEND}/conn.c ${SHERD_FRONTEND}/encode.c ${SHERD_FRONTEND}/input.c
           ${SHERD_FRONTEND}/listen.c ${SHERD_FRONTEND}/oauth_bearer.c ${SHERD_FRONTEND}/query.c
           ${CMAKE_SOURCE_DIR}/router/catalog/passwords/scram.c
-          ${SHERD_FRONTEND}/startup.c
+          ${SHERD_FRONTEND}/startup.c ${CMAKE_SOURCE_DIR}/router/session/report_fields.c
           ${CMAKE_SOURCE_DIR}/router/catalog/encoding/encoding_binary.c ${CMAKE_SOURCE_DIR}/router/decoding/command_parse.c
   LINK sherd::base sherd::sql sherd::api_proto PkgConfig::OPENSSL PkgConfig::ICU
   PRIVATE_INCLUDE ${SHERD_FRONTEND} ${CMAKE_SOURCE_DIR}/router ${CMAKE_SOURCE_DIR}/router/include
