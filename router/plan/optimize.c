@@ -633,12 +633,30 @@ static struct rel *push_join(struct planner *p, struct rel *r, struct cond_list 
     return with_filter(p, r, &above);
 }
 
+static bool has_row_subselect(const struct expr *e)
+{
+    bool has = e->kind == EXPR_SUBPLAN && expr_has_kind(e, EXPR_COLUMN);
+    for (int i = 0; i < e->nargs && !has; i++) {
+        has = has_row_subselect(e->args[i]);
+    }
+    return has;
+}
+
+/* Whether a term over the keys of r must see the values that r chooses for its groups. As in PostgreSQL,
+ * a term without a sub-select for each row is tested before the grouping in any case. */
+static bool needs_groups(const struct expr *e, const struct rel *r)
+{
+    return (r->kind == REL_AGG || r->kind == REL_DISTINCT || r->kind == REL_WINDOW) &&
+           has_row_subselect(e) && expr_tells_equals_apart(e, r);
+}
+
 static struct rel *push_agg(struct planner *p, struct rel *r, struct cond_list *conds)
 {
     struct cond_list below = {0}, above = {0};
     for (int i = 0; i < conds->n; i++) {
         struct expr *e = conds->e[i];
-        bool groups_only = r->ngroups > 0 && r->nsets == 0 && !expr_is_volatile(e);
+        bool groups_only =
+            r->ngroups > 0 && r->nsets == 0 && !expr_is_volatile(e) && !needs_groups(e, r);
         struct rel groups = {.nvars = r->ngroups, .vars = r->vars};
         if (groups_only && needs_only(e, r, &groups) && uses_any(e, &groups)) {
             cond_add(p, &below, expr_substitute(p, e, r->ngroups, r->vars, r->exprs));
@@ -679,7 +697,7 @@ static struct rel *push_through(struct planner *p, struct rel *r, struct cond_li
     struct cond_list below = {0}, above = {0};
     for (int i = 0; i < conds->n; i++) {
         bool ok = allowed != NULL && !expr_is_volatile(conds->e[i]) &&
-                  needs_only(conds->e[i], r, allowed) &&
+                  needs_only(conds->e[i], r, allowed) && !needs_groups(conds->e[i], r) &&
                   (!r->is_barrier || expr_is_leakproof(conds->e[i]));
         cond_add(p, ok ? &below : &above, conds->e[i]);
     }

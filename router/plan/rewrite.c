@@ -52,6 +52,15 @@ bool expr_is_link(const struct expr *e)
            type_is_exact(e->args[0]->type);
 }
 
+bool expr_tells_equals_apart(const struct expr *e, const struct rel *r)
+{
+    bool does = e->kind == EXPR_COLUMN && !type_is_exact(e->type) && rel_has_var(r, e->index);
+    for (int i = 0; i < e->nargs && !does; i++) {
+        does = expr_tells_equals_apart(e->args[i], r);
+    }
+    return does;
+}
+
 struct subst {
     struct planner *p;
     int n;

@@ -37,6 +37,9 @@ bool expr_is_harmless(const struct expr *e);
 bool rel_is_harmless(const struct rel *r);
 /* column = column, where equal values are the same: what holds of one holds of the other. */
 bool expr_is_link(const struct expr *e);
+/* Whether e reads a column of r whose equal values may differ, as 1.0 and 1.00 do. It may then hold for
+ * only some rows of a group. */
+bool expr_tells_equals_apart(const struct expr *e, const struct rel *r);
 /* With exprs[i] in the place of vars[i]. */
 struct expr *expr_substitute(struct planner *p, struct expr *e, int n, const int *vars,
                              struct expr *const *exprs);

@@ -86,7 +86,11 @@ static bool passes(struct planner *p, const struct rel *r, struct expr **cond)
             return false;
         }
     }
-    return r->kind == REL_SORT || (r->kind == REL_DISTINCT && r->is_on);
+    if (r->kind == REL_DISTINCT) {
+        return r->is_on && !expr_tells_equals_apart(*cond, r);
+    }
+    /* Below a sort it is tested for all rows, although a LIMIT may take only the first ones. */
+    return r->kind == REL_SORT && expr_is_harmless(*cond);
 }
 
 /* The sort at the top of r below which these conditions can be tested, or NULL. Rewrites them. */
@@ -115,7 +119,8 @@ struct rel *source_order_semi_join(struct planner *p, enum join_kind kind, struc
     struct rel *below = join_on(p, kind, left, right, on);
     struct rel *sort = rel_may_differ(p->q, join) ? NULL : sort_to_pass(p, left, below);
     if (sort != NULL) {
-        sort->left = join_on(p, kind, sort->left, right, below);
+        /* The order of the sort's input decides between equal rows, also for DISTINCT ON. */
+        sort->left = source_order_semi_join(p, kind, sort->left, right, below);
         return left;
     }
     join->keeps_order = true;

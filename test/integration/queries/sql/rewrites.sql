@@ -27,3 +27,19 @@ CREATE TABLE runner (id int PRIMARY KEY, name text, club int); INSERT INTO runne
 SELECT ARRAY(SELECT (SELECT name FROM runner WHERE id = lane) FROM unnest(ARRAY[9, 7000, 12, 5]) lane)
 SELECT ARRAY(SELECT (lane, place, (SELECT max(id) FROM runner WHERE club = lane))::text FROM unnest(ARRAY[9, 7000, NULL, 12, 5]) WITH ORDINALITY u (lane, place))
 SELECT ARRAY(SELECT lane FROM unnest(ARRAY[9, 7000, 12, 5]) lane WHERE EXISTS (SELECT FROM runner WHERE club = lane OFFSET 0)), ARRAY(SELECT lane FROM unnest(ARRAY[9, 7000, 12, 5]) lane WHERE EXISTS (SELECT FROM runner WHERE id = lane))
+-- A sub-select sees the value that a grouping has chosen among equal ones.
+CREATE EXTENSION citext; CREATE COLLATION blind (provider = icu, locale = 'und-u-ks-level2', deterministic = false)
+CREATE TABLE alike (id int PRIMARY KEY, c citext, t text COLLATE blind, n numeric, f float8, i interval); INSERT INTO alike VALUES (1, 'A', 'A', 1.0, 0, '1 day'), (2, 'a', 'a', 1.00, '-0', '24 hours')
+CREATE TABLE spelled (s text PRIMARY KEY); INSERT INTO spelled VALUES ('A'), ('1.0'), ('0'), ('1 day')
+SELECT id FROM (SELECT DISTINCT ON (c) * FROM alike ORDER BY c, id) z WHERE NOT EXISTS (SELECT FROM spelled WHERE s = c::text)
+SELECT id FROM (SELECT DISTINCT ON (c) * FROM alike ORDER BY c, id) z WHERE (NOT EXISTS (SELECT FROM spelled WHERE s = c::text)) IS TRUE
+SELECT id FROM (SELECT DISTINCT ON (c) * FROM alike ORDER BY c, id) z WHERE c::text IN (SELECT lower(s) FROM spelled)
+SELECT id FROM (SELECT DISTINCT ON (t) * FROM alike ORDER BY t, id) z WHERE NOT EXISTS (SELECT FROM spelled WHERE s = t COLLATE "C")
+SELECT id FROM (SELECT DISTINCT ON (n) * FROM alike ORDER BY n, id) z WHERE NOT EXISTS (SELECT FROM spelled WHERE s = n::text)
+SELECT id FROM (SELECT DISTINCT ON (f) * FROM alike ORDER BY f, id) z WHERE f::text NOT IN (SELECT s FROM spelled)
+SELECT id FROM (SELECT DISTINCT ON (i) * FROM alike ORDER BY i, id) z WHERE NOT EXISTS (SELECT FROM spelled WHERE s = i::text)
+SELECT * FROM (SELECT id, count(*) OVER (PARTITION BY n), n FROM alike) z WHERE n::text NOT IN (SELECT s FROM spelled)
+SELECT count(*) FROM (SELECT n FROM alike GROUP BY n HAVING count(*) = 1 AND n::text NOT IN (SELECT s FROM spelled)) z
+-- A join stays above a sort if its condition can fail, and keeps the order of the sort's equal rows.
+SELECT id FROM (SELECT id FROM runner ORDER BY name) z WHERE 3000 / (999 - id) IN (SELECT id FROM runner) LIMIT 1
+SELECT * FROM (SELECT DISTINCT ON (club) club, id FROM (SELECT * FROM runner ORDER BY club, id DESC) r) z WHERE club IN (SELECT x FROM unnest(ARRAY[5, 3]) x)
