@@ -4,6 +4,7 @@
 #include "analyze/analyze.h"
 #include "analyze/rel_facts.h"
 #include "base/stack.h"
+#include "catalog/routine.h"
 #include "pnode.h"
 
 /* Why the part of a tree that is visited runs again. Only the innermost reason counts. */
@@ -57,11 +58,34 @@ static struct repetition for_outer_values(int nvars, const int *vars)
         .kind = nvars > 0 ? FOR_ANY_VAR : NOT_REPEATED, .nvars = nvars, .vars = vars};
 }
 
-/* The column of an outer query that a subquery in FROM only passes on as this var of r; or NULL. */
-static struct expr *outer_column_behind(const struct rel *r, int var)
+/* Whether PostgreSQL merges the subquery with this select list into its parent. It does not if the list
+ * calls a volatile function, or if the subquery has more than FROM and WHERE. */
+static bool is_merged(const struct query *q, const struct rel *list)
+{
+    bool is_costly = false; /* Such a list stands above its own LIMIT (analyze/select.c). */
+    for (int i = 0; i < list->nexprs; i++) {
+        const struct expr *e = list->exprs[i];
+        if (expr_has_effects(q, e) || expr_is_kept(e)) {
+            return false;
+        }
+        is_costly |= expr_has_kind(e, EXPR_SUBPLAN) || expr_calls_routine(e) || expr_is_late(e);
+    }
+    const struct rel *in = list->left->kind == REL_FILTER ? list->left->left : list->left;
+    if (in->kind == REL_LIMIT) {
+        return in->left->kind != REL_LOCK && (!is_costly || in != list->left);
+    }
+    return in->kind != REL_AGG && in->kind != REL_WINDOW && in->kind != REL_LOCK &&
+           (in->kind != REL_SRF || in->is_from_item);
+}
+
+/* The column of an outer query that a merged subquery only passes on as this var of r; or NULL. */
+static struct expr *outer_column_behind(const struct query *q, const struct rel *r, int var)
 {
     while (r != NULL && rel_has_var(r, var)) {
         if (r->kind == REL_PROJECT) {
+            if (!is_merged(q, r)) {
+                return NULL;
+            }
             struct expr *e = r->exprs[layout_find(r->nvars, r->vars, var)];
             if (e->kind != EXPR_COLUMN || !rel_has_var(r->left, e->index)) {
                 return e->kind == EXPR_COLUMN ? e : NULL;
@@ -88,8 +112,9 @@ static void pass_outer_columns(struct expr **e, void *ctx)
     const struct subplan *sp = (*e)->kind == EXPR_SUBPLAN ? in->q->subplans[(*e)->index] : NULL;
     for (int i = 0; sp != NULL && sp->may_differ && i < sp->nouter; i++) {
         struct expr **arg = &(*e)->args[sp->nlhs + i];
-        struct expr *outer =
-            (*arg)->kind == EXPR_COLUMN ? outer_column_behind(in->rows, (*arg)->index) : NULL;
+        struct expr *outer = (*arg)->kind == EXPR_COLUMN
+                                 ? outer_column_behind(in->q, in->rows, (*arg)->index)
+                                 : NULL;
         *arg = outer != NULL ? outer : *arg;
     }
 }

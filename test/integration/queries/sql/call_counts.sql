@@ -115,3 +115,14 @@ CREATE TABLE u (id int PRIMARY KEY, v bigint[]); INSERT INTO u VALUES (1), (2)
 UPDATE u SET v = ARRAY(SELECT (SELECT nextval('n') + 0 * u.id) FROM i) RETURNING *
 UPDATE u SET v = (WITH w AS (SELECT nextval('n') + u.id x FROM i) SELECT v || x FROM w LIMIT 1) RETURNING *
 INSERT INTO u VALUES (2), (3) ON CONFLICT (id) DO UPDATE SET v = '{}' RETURNING id, (SELECT nextval('n') + (xmax = 0)::int)
+-- A column of a subquery that PostgreSQL does not merge belongs to each row of that subquery.
+SELECT ARRAY(SELECT (SELECT nextval('n') + 0 * x) FROM (SELECT k AS x, unnest(ARRAY[1, 2])) s) FROM o
+SELECT ARRAY(SELECT (SELECT nextval('n') + 0 * x) FROM (SELECT k AS x, random() FROM i) s) FROM o
+SELECT ARRAY(SELECT (SELECT nextval('n') + 0 * x) FROM (SELECT x, (SELECT random()) FROM (SELECT k AS x FROM i) p) s) FROM o
+SELECT ARRAY(SELECT (SELECT nextval('n') + 0 * x) FROM (SELECT k AS x, row_number() OVER () FROM i) s) FROM o
+SELECT ARRAY(SELECT (SELECT nextval('n') + 0 * x) FROM (SELECT k AS x FROM i GROUP BY id HAVING id > 1) s) FROM o
+SELECT ARRAY(SELECT (SELECT nextval('n') + 0 * x) FROM (SELECT k AS x, (SELECT id) FROM i LIMIT 2) s) FROM o
+SELECT ARRAY(SELECT (SELECT nextval('n') + 0 * x) FROM (SELECT k AS x FROM i LIMIT 2 FOR SHARE) s) FROM o
+SELECT ARRAY(SELECT (SELECT nextval('n') + 0 * x) FROM (SELECT k AS x FROM i FOR SHARE) s) FROM o
+SELECT ARRAY(SELECT (SELECT nextval('n') + 0 * x) FROM (SELECT k AS x FROM (SELECT id FROM i LIMIT 2) p) s) FROM o
+SELECT ARRAY(SELECT (SELECT nextval('n') + 0 * x) FROM (SELECT k AS x FROM unnest(ARRAY[1, 2])) s) FROM o
