@@ -395,7 +395,7 @@ struct access_request access_lookup(struct planner *p, struct rel *inner, int nt
     for (int i = 0; i < q.nconds; i++) {
         q.conds[i] = i < inner->nconds ? inner->conds[i] : ties[i - inner->nconds];
         /* A row may be looked up several times, and is locked before the router can test it. */
-        if (i < inner->nconds && !is_pushable(p, q.conds[i]) &&
+        if (i < inner->nconds && !is_pushable_eagerly(p, q.conds[i]) &&
             (q.table->lock != LOCK_NONE || expr_has_effects(p->q, q.conds[i]))) {
             q.nouter = 0;
         }

@@ -57,6 +57,12 @@ bool access_is_tie(const struct expr *cond, const struct rel *table);
 struct access_request access_lookup(struct planner *p, struct rel *inner, int nties,
                                     struct expr *const *ties);
 
+/* physical.c: as is_pushable(), if the expression's lazy sub-selects (effects.h) run in any case. */
+bool is_pushable_eagerly(const struct planner *p, const struct expr *e);
+/* physical_scan.c: whether the shards may test condition i of a scan with this path. */
+bool path_can_push(const struct planner *p, const struct access_path *path, int nconds,
+                   struct expr *const *conds, int i);
+
 /* access_order.c */
 struct access_order access_order(const struct key_desc *key, const struct access_request *q,
                                  const struct access_path *path);

@@ -310,3 +310,58 @@ bool write_is_stateful(const struct plan_write *w)
     visit_table(&w->t, note_stateful, &is);
     return is;
 }
+
+/* ---- sub-selects that run only when they are needed ---- */
+
+struct trace_search {
+    const struct query *q;
+    bool reads_cte;
+    bool is_found;
+};
+
+static void find_trace(struct trace_search *s, const struct rel *r);
+
+static void find_trace_in_expr(void *search, const struct expr *e)
+{
+    struct trace_search *s = search;
+    enum call_kind kind = kind_of(e->func);
+    s->is_found |= kind == CALL_DRAWS_SEQUENCE || kind == CALL_UNKNOWN;
+    if (e->kind == EXPR_SUBPLAN) {
+        find_trace(s, s->q->subplans[e->index]->rel);
+    }
+    for (int i = 0; i < e->nargs; i++) {
+        find_trace_in_expr(s, e->args[i]);
+    }
+}
+
+static void find_trace(struct trace_search *s, const struct rel *r)
+{
+    for (; r != NULL && !s->is_found; r = r->left) {
+        s->is_found = r->kind == REL_LOCK || r->lock != LOCK_NONE;
+        s->reads_cte |= r->kind == REL_CTE && r->cte->dml == NULL;
+        rel_exprs(r, find_trace_in_expr, s);
+        find_trace(s, r->right);
+    }
+}
+
+/* A tree that reads one WITH query is taken to read all, so that each is visited only once. */
+static bool leaves_trace(const struct query *q, const struct rel *r)
+{
+    struct trace_search s = {.q = q};
+    find_trace(&s, r);
+    for (int i = 0; s.reads_cte && i < q->nctes; i++) {
+        if (q->ctes[i]->is_decided && q->ctes[i]->may_differ) {
+            find_trace(&s, q->ctes[i]->rel);
+        }
+    }
+    return s.is_found;
+}
+
+bool expr_has_lazy_subselect(const struct query *q, const struct expr *e)
+{
+    bool has = e->kind == EXPR_SUBPLAN && leaves_trace(q, q->subplans[e->index]->rel);
+    for (int i = 0; i < e->nargs && !has; i++) {
+        has = expr_has_lazy_subselect(q, e->args[i]);
+    }
+    return has;
+}

@@ -8,6 +8,7 @@
 #include "analyze/expr/collate.h"
 #include "access.h"
 #include "controls.h"
+#include "effects.h"
 #include "estimate.h"
 #include "early/first_rows.h"
 #include "large_query.h"
@@ -356,7 +357,7 @@ static void push_walk(struct push_check *c, const struct expr *e)
     c->depth--;
 }
 
-bool is_pushable(const struct planner *p, const struct expr *e)
+bool is_pushable_eagerly(const struct planner *p, const struct expr *e)
 {
     struct push_check c = {.q = p->q};
     push_walk(&c, e);
@@ -369,6 +370,11 @@ bool is_pushable(const struct planner *p, const struct expr *e)
         reads == IO_STYLE && type_io_key(p->env->io) == 0 && p->env->kept.folds == NULL;
     p->q->assumes_default_io |= by_default;
     return reads == 0 || by_default;
+}
+
+bool is_pushable(const struct planner *p, const struct expr *e)
+{
+    return !expr_has_lazy_subselect(p->q, e) && is_pushable_eagerly(p, e);
 }
 
 bool needs_bind(const struct expr *e)

@@ -5,7 +5,8 @@
  * The template is complete but for the spans, which are computed at each execution from the key
  * expressions, and for expressions with parameters or stable functions, which are bound to
  * constants then (needs_bind). What a shard cannot run (session functions, correlated sub-selects,
- * volatile functions) stays in a filter above the scan.
+ * volatile functions) stays in a filter above the scan. So does a sub-select with side effects or
+ * locks that gives no keys, because binding would run it even if no row needs it.
  */
 #include "access.h"
 
@@ -14,6 +15,7 @@
 #include "append.h"
 #include "base/check.h"
 #include "early/contradiction.h"
+#include "effects.h"
 #include "nearest.h"
 #include "order.h"
 #include "search.h"
@@ -124,6 +126,37 @@ static bool is_settled(const struct rel *t, const struct scan *s, bool is_used)
     return is_used && (t->lock == LOCK_NONE || s->index->primary);
 }
 
+static bool has_subselect(const struct expr *e, int index)
+{
+    bool has = e->kind == EXPR_SUBPLAN && e->index == index;
+    for (int i = 0; i < e->nargs && !has; i++) {
+        has = has_subselect(e->args[i], index);
+    }
+    return has;
+}
+
+/* Whether e has a lazy sub-select that the keys of the path do not need. */
+static bool waits_for_row(const struct planner *p, const struct access_path *path, int nconds,
+                          struct expr *const *conds, const struct expr *e)
+{
+    bool does = e->kind == EXPR_SUBPLAN && expr_has_lazy_subselect(p->q, e);
+    for (int i = 0; i < nconds && does && path->narrows != NULL; i++) {
+        does = !path->narrows[i] || !has_subselect(conds[i], e->index);
+    }
+    for (int i = 0; i < e->nargs && !does; i++) {
+        does = waits_for_row(p, path, nconds, conds, e->args[i]);
+    }
+    return does;
+}
+
+bool path_can_push(const struct planner *p, const struct access_path *path, int nconds,
+                   struct expr *const *conds, int i)
+{
+    /* PostgreSQL, too, tests a condition without a column before it reads a row. */
+    return is_pushable_eagerly(p, conds[i]) && (!expr_has_kind(conds[i], EXPR_COLUMN) ||
+                                                !waits_for_row(p, path, nconds, conds, conds[i]));
+}
+
 /* The scan of the path with the table's own conditions: those that the shards cannot test are in a
  * filter above it. */
 static struct pnode *path_node(struct planner *p, struct rel *t, const struct access_path *path,
@@ -139,7 +172,10 @@ static struct pnode *path_node(struct planner *p, struct rel *t, const struct ac
         if (is_settled(t, s, path->settled[i])) {
             continue;
         }
-        if (is_pushable(p, conds[i]) && !(has_call_above && expr_is_late(conds[i]))) {
+        /* A scan that locks must test all that it can. scan_can_lock() has seen to the lazy ones. */
+        bool can_push = t->lock != LOCK_NONE ? is_pushable_eagerly(p, conds[i])
+                                             : path_can_push(p, path, nconds, conds, i);
+        if (can_push && !(has_call_above && expr_is_late(conds[i]))) {
             pushed[npushed++] = conds[i];
         } else {
             has_call_above |= expr_is_late(conds[i]);

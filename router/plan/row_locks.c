@@ -1,6 +1,7 @@
 /* See row_locks.h. */
 #include "row_locks.h"
 
+#include "access.h"
 #include "analyze/analyze.h"
 #include "analyze/analyze_limits.h"
 #include "analyze/execute_right.h"
@@ -225,13 +226,22 @@ static struct rel *lone_scan(const struct rel *lock, struct rel *r)
 }
 
 /* A scan that skips locked rows records no span, which a nullable table needs. */
-static bool scan_can_lock(const struct planner *p, const struct rel *lock, const struct rel *scan)
+static bool scan_can_lock(struct planner *p, const struct rel *lock, const struct rel *scan)
 {
     if (scan == NULL || lock->row_locks->is_nullable) {
         return false;
     }
+    struct access_path path = {0};
     for (int i = 0; i < scan->nconds; i++) {
-        if (!is_pushable(p, scan->conds[i])) {
+        if (is_pushable(p, scan->conds[i])) {
+            continue;
+        }
+        if (path.scan == NULL && is_pushable_eagerly(p, scan->conds[i])) { /* It may give keys. */
+            path = access_path(p, &(struct access_request){.table = lock->row_locks->rel,
+                                                           .nconds = scan->nconds,
+                                                           .conds = scan->conds});
+        }
+        if (!path_can_push(p, &path, scan->nconds, scan->conds, i)) {
             return false;
         }
     }

@@ -126,3 +126,17 @@ SELECT ARRAY(SELECT (SELECT nextval('n') + 0 * x) FROM (SELECT k AS x FROM i LIM
 SELECT ARRAY(SELECT (SELECT nextval('n') + 0 * x) FROM (SELECT k AS x FROM i FOR SHARE) s) FROM o
 SELECT ARRAY(SELECT (SELECT nextval('n') + 0 * x) FROM (SELECT k AS x FROM (SELECT id FROM i LIMIT 2) p) s) FROM o
 SELECT ARRAY(SELECT (SELECT nextval('n') + 0 * x) FROM (SELECT k AS x FROM unnest(ARRAY[1, 2])) s) FROM o
+-- A sub-select with side effects does not run unless a row needs it.
+CREATE TABLE job (id int PRIMARY KEY, g int, h int, taken bool DEFAULT false); CREATE INDEX ON job (h); INSERT INTO job SELECT x, x, x FROM generate_series(1, 300) x; ANALYZE job
+CREATE FUNCTION claim() RETURNS int LANGUAGE sql AS $$SELECT nextval('n')::int * 0 + 1$$
+UPDATE job SET taken = true WHERE id = -1 AND g = (SELECT claim()); SELECT currval('n')
+UPDATE job SET taken = true WHERE id = -1 AND h = (SELECT claim()); SELECT currval('n')
+UPDATE job SET g = (SELECT claim()) WHERE id = -1; SELECT currval('n')
+UPDATE job SET taken = true WHERE id = -1 AND g IN (SELECT claim()); SELECT currval('n')
+DELETE FROM job WHERE id < 0 AND g = ANY (ARRAY(SELECT claim())); SELECT currval('n')
+SELECT count(*), sum(g + (SELECT claim())) FROM job WHERE id < 0 AND g = (SELECT nextval('n')); SELECT currval('n')
+SELECT sum(g + (SELECT claim())) FROM job WHERE id < 0; SELECT currval('n')
+SELECT id FROM job WHERE id = 1 AND (g = 1 OR g = (SELECT claim())) FOR UPDATE; SELECT currval('n')
+WITH w AS MATERIALIZED (SELECT claim()) UPDATE job SET taken = true WHERE id = -1 AND g = (TABLE w); SELECT currval('n')
+UPDATE job SET taken = true WHERE id < 9 AND g = (SELECT claim()) RETURNING id; SELECT currval('n')
+UPDATE job SET taken = true WHERE h = (SELECT claim()) RETURNING id; SELECT currval('n')
