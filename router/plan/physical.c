@@ -890,8 +890,9 @@ struct call_facts {
 static void note_dependence(struct expr **e, void *ctx)
 {
     struct call_facts *facts = ctx;
-    facts->depends_on_rows |= (*e)->kind == EXPR_COLUMN || (*e)->kind == EXPR_SUBPLAN ||
-                              ((*e)->kind == EXPR_PARAM && (*e)->index >= facts->q->nparams);
+    /* A sub-select may read the rows of a recursion, which are not among its arguments. */
+    facts->depends_on_rows |=
+        (*e)->kind == EXPR_COLUMN || ((*e)->kind == EXPR_SUBPLAN && facts->q->nworks > 0);
 }
 
 /* PostgreSQL calls a function in FROM again only for other arguments. That shows if it is volatile. */

@@ -31,6 +31,18 @@ static inline uint64_t binding_of_vars(const struct run *r, int n, const int *va
     return highest;
 }
 
+/* The highest binding of the slots that e reads. 0 if there are none. */
+static inline uint64_t binding_of_expr(const struct run *r, const struct expr *e)
+{
+    int slot = e->kind == EXPR_PARAM ? e->index - r->plan->q->nparams : -1;
+    uint64_t highest = slot >= 0 ? r->bindings[slot] : 0;
+    for (int i = 0; i < e->nargs; i++) {
+        uint64_t binding = binding_of_expr(r, e->args[i]);
+        highest = binding > highest ? binding : highest;
+    }
+    return highest;
+}
+
 static inline uint64_t *binding_of_work(const struct run *r, int work)
 {
     return &r->bindings[r->plan->q->nslots + work];

@@ -144,14 +144,19 @@ static struct status *compute_all(struct fiber *f, struct with_rows *w)
     return st;
 }
 
-/* Drops the rows of a shared query if they are for an earlier outer row or step. Their readers have
- * been closed by then, because they are part of what runs for that row or step. */
-static void renew(struct run *r, const struct cte *c, struct with_rows *w)
+static uint64_t binding_of_cte(const struct run *r, const struct cte *c)
 {
     uint64_t binding = c->uses != NULL ? binding_of_vars(r, c->uses->nouter, c->uses->outer) : 0;
     if (c->reads_work && *binding_of_work(r, c->read_work) > binding) {
         binding = *binding_of_work(r, c->read_work);
     }
+    return binding;
+}
+
+/* Drops shared rows if they are for an earlier outer row or step. Their readers have been closed by
+ * then, because they are part of what runs for that row or step. */
+static void renew(struct with_rows *w, uint64_t binding)
+{
     if (binding != w->binding) {
         op_close(w->source);
         arena_reset(w->arena);
@@ -170,7 +175,7 @@ struct status *op_cte(struct run *r, struct arena *a, const struct pnode *n, str
         w->arena = cte_is_shared(n->cte) ? op_arena(r->arena) : r->arena;
     }
     if (cte_is_shared(n->cte)) {
-        renew(r, n->cte, w);
+        renew(w, binding_of_cte(r, n->cte));
     }
     if (!w->is_open) {
         row_list_init(&w->rows, op_arena(w->arena));
@@ -208,6 +213,7 @@ void close_ctes(struct run *r)
 struct call_rows {
     struct call_rows *next;
     const struct pnode *node;
+    struct pnode call; /* the same without is_once, so that opening it makes the call */
     struct with_rows
         rows; /* Its source holds nothing but memory of the run, so it need not be closed. */
 };
@@ -221,10 +227,21 @@ struct status *op_called_once(struct run *r, struct arena *a, const struct pnode
     }
     if (c == NULL) {
         c = ARENA_NEW(r->arena, struct call_rows);
-        *c = (struct call_rows){.next = r->calls, .node = n};
-        row_list_init(&c->rows.rows, op_arena(r->arena));
-        TRY(run_open(r, r->arena, n, &c->rows.source));
+        *c = (struct call_rows){.next = r->calls, .node = n, .call = *n};
+        c->call.is_once = false;
+        c->rows.arena = op_arena(r->arena);
         r->calls = c;
+    }
+    uint64_t binding = 0;
+    for (int i = 0; i < n->nexprs; i++) {
+        uint64_t own = binding_of_expr(r, n->exprs[i]);
+        binding = own > binding ? own : binding;
+    }
+    renew(&c->rows, binding);
+    if (!c->rows.is_open) {
+        row_list_init(&c->rows.rows, op_arena(c->rows.arena));
+        TRY(run_open(r, c->rows.arena, &c->call, &c->rows.source));
+        c->rows.is_open = true;
     }
     struct with_reader *o = op_alloc(a, sizeof(*o), n->ncols, n->types, read_all);
     o->r = r;

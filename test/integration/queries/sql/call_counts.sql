@@ -140,3 +140,10 @@ SELECT id FROM job WHERE id = 1 AND (g = 1 OR g = (SELECT claim())) FOR UPDATE; 
 WITH w AS MATERIALIZED (SELECT claim()) UPDATE job SET taken = true WHERE id = -1 AND g = (TABLE w); SELECT currval('n')
 UPDATE job SET taken = true WHERE id < 9 AND g = (SELECT claim()) RETURNING id; SELECT currval('n')
 UPDATE job SET taken = true WHERE h = (SELECT claim()) RETURNING id; SELECT currval('n')
+-- A volatile function in FROM is called once for each row of the queries whose columns its arguments use.
+SELECT ARRAY(SELECT (SELECT v + 0 * i.id FROM draw(k / k) v) FROM i) FROM o
+SELECT ARRAY(SELECT (SELECT v + 0 * i.id FROM draw(k / k + 0 * id) v) FROM i) FROM o
+SELECT ARRAY(SELECT (SELECT v + 0 * i.id FROM draw((SELECT k / k)) v) FROM i) FROM o
+SELECT ARRAY(SELECT (SELECT max(v || id) FROM unnest(ARRAY[repeat('x', k) || nextval('n')]) v) FROM i) FROM o
+SELECT ARRAY(SELECT (SELECT v + 0 * id FROM generate_series(nextval('n') + k, 1000000) v LIMIT 1) FROM i) FROM o
+SELECT k, v FROM o, draw(k) v
