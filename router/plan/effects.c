@@ -311,7 +311,17 @@ bool write_is_stateful(const struct plan_write *w)
     return is;
 }
 
-/* ---- sub-selects that run only when they are needed ---- */
+/* ---- what runs only when it is needed ---- */
+
+bool ctes_are_lazy(const struct query *q)
+{
+    for (int i = 0; i < q->nctes; i++) {
+        if (q->ctes[i]->plan != NULL && q->ctes[i]->dml == NULL && q->ctes[i]->may_differ) {
+            return may_leave_ctes_unread(q);
+        }
+    }
+    return false;
+}
 
 struct trace_search {
     const struct query *q;

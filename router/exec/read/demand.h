@@ -4,8 +4,8 @@
  * Operators pass batches, so a node that locks would lock a whole batch for a consumer that stops
  * after one row. Such a consumer is a LIMIT, an EXISTS, a fetch or SELECT INTO. It opens its input
  * with a *demand*, a number of rows that it will certainly take and that is at least 1. The demand
- * passes projections, filters, limits and partitions, and the node that locks reads it before each
- * request. plan/row_locks.h covers the nodes that it does not reach.
+ * passes projections, filters, limits, partitions and WITH queries, and the node that locks reads it
+ * before each request. plan/row_locks.h covers the nodes that it does not reach.
  */
 #ifndef ROUTER_EXEC_DEMAND_H
 #define ROUTER_EXEC_DEMAND_H

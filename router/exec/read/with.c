@@ -3,7 +3,8 @@
  *
  * The rows are kept as they come, and each reader has its own place in them. They are computed only
  * as far as somebody reads, so a LIMIT ends a recursion that has no end of its own. A statement that
- * writes computes them all at once, as they must not show what it has written.
+ * writes computes them all at once, so that it can send its writes while it still reads. It does neither
+ * if further rows could mean further calls or locks (ctes_are_lazy()).
  *
  * A reader that runs for each outer row and compares columns with that row's finds its rows by a hash
  * table, once all are there. For its sake they stay in memory; else they may go to a temporary file.
@@ -14,6 +15,7 @@
 #include "analyze/rel_facts.h"
 #include "base/turn.h"
 #include "bindings.h"
+#include "demand.h"
 #include "nodes.h"
 #include "singly.h"
 #include "sql/row_list.h"
@@ -30,6 +32,7 @@ struct with_rows {
     struct with_index *indexes;
     struct arena *arena; /* of the source and the rows of a WITH query */
     uint64_t binding;    /* of the outer values that the rows are for */
+    int64_t demand;      /* of the reader that asks for more rows (demand.h) */
     bool is_open;
 };
 
@@ -37,6 +40,7 @@ struct with_reader {
     struct op_base base; /* inputs[0]: the list, without an index */
     struct run *r;
     struct with_rows *w;
+    const int64_t *demand;   /* or NULL */
     const struct row *match; /* with an index: the next candidate */
     uint64_t hash;
 };
@@ -60,6 +64,7 @@ static struct status *read_all(struct fiber *f, struct op_base *base, struct bat
     struct with_reader *o = (struct with_reader *)base;
     TRY(op_next(f, base->inputs[0], out));
     while (*out == NULL && o->w->source != NULL) {
+        o->w->demand = o->demand != NULL ? *o->demand : INT64_MAX;
         TRY(compute_more(f, o->w));
         TRY(op_next(f, base->inputs[0], out));
     }
@@ -177,9 +182,11 @@ struct status *op_cte(struct run *r, struct arena *a, const struct pnode *n, str
     if (cte_is_shared(n->cte)) {
         renew(w, binding_of_cte(r, n->cte));
     }
+    const int64_t *demand = r->closes_ctes ? demand_on(r, n) : NULL;
     if (!w->is_open) {
         row_list_init(&w->rows, op_arena(w->arena));
-        TRY(run_open(r, w->arena, n->cte->plan, &w->source));
+        w->demand = demand != NULL ? *demand : INT64_MAX;
+        TRY(demand_open(r, w->arena, n->cte->plan, demand != NULL ? &w->demand : NULL, &w->source));
         w->is_open = true;
     }
     if (n->nkeys > 0 && w->rows.tape == NULL) {
@@ -192,6 +199,7 @@ struct status *op_cte(struct run *r, struct arena *a, const struct pnode *n, str
         op_alloc(a, sizeof(*o), n->ncols, n->types, is_indexed ? read_matches : read_all);
     o->r = r;
     o->w = w;
+    o->demand = demand;
     o->base.inputs[0] = is_indexed ? NULL : op_row_list(a, &w->rows, n->ncols, n->types);
     TRY(is_indexed ? find_matches(o, a, n) : NULL);
     *out = &o->base.op;

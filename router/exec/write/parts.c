@@ -20,6 +20,7 @@
 #include "pipeline.h"
 #include "exec/read/singly.h"
 #include "exec/trigger/triggers.h"
+#include "plan/effects.h"
 #include "row_trail.h"
 #include "write_scope.h"
 
@@ -69,14 +70,14 @@ static bool changes_stored_rows(const struct dml *d)
 }
 
 /* Nothing else of the statement reads while its one part writes. */
-static bool is_lone_write(const struct plan *p)
+static bool is_lone_write(const struct run *r)
 {
-    return p->nparts == 0 && !p->write->returns_selects;
+    return r->plan->nparts == 0 && !r->plan->write->returns_selects && !r->closes_ctes;
 }
 
 static enum write_early early_of(const struct run *r, const struct dml *d)
 {
-    if (!run_is_fast(r) || !is_lone_write(r->plan) || d->tag == PLAN_MERGE ||
+    if (!run_is_fast(r) || !is_lone_write(r) || d->tag == PLAN_MERGE ||
         d->conflict != CONFLICT_ERROR) {
         return EARLY_NONE;
     }
@@ -202,7 +203,7 @@ static struct status *feed_all(struct run *r, struct part *p)
         TRY(open_input(r, p, &in));
     }
     return p->pipeline.pw->dml->conflict != CONFLICT_ERROR
-               ? feed_upserts(&p->pipeline, in, is_lone_write(r->plan))
+               ? feed_upserts(&p->pipeline, in, is_lone_write(r))
                : feed_rows(&p->pipeline, in);
 }
 
@@ -390,6 +391,9 @@ static struct status *write_parts(struct run *r, struct op **out)
         write_scope_add(&scope, &r->parts->all[i].pipeline);
     }
     st = st == NULL ? compute_all(r, out) : st;
+    if (r->closes_ctes) {
+        close_ctes(r);
+    }
     st = st == NULL ? send_all(r) : st;
     for (int i = 0; i < r->parts->n; i++) {
         op_close(r->parts->all[i].in);
@@ -402,7 +406,7 @@ static struct status *write_parts(struct run *r, struct op **out)
 static bool may_change_in_shards(const struct run *r)
 {
     const struct plan_write *pw = r->plan->write;
-    return run_is_fast(r) && is_lone_write(r->plan) && pw->in_shards != NULL &&
+    return run_is_fast(r) && is_lone_write(r) && pw->in_shards != NULL &&
            !pipeline_keeps_order(r, pw) &&
            !(pw->dml->tag == PLAN_DELETE && row_trail_wants(r, pw->t.table));
 }
@@ -425,6 +429,7 @@ struct status *run_write(struct run *r, struct op **out)
     for (int i = 0; i < r->plan->nparts; i++) {
         TRY(check_identity(r, r->plan->parts[i]));
     }
+    r->closes_ctes = ctes_are_lazy(r->plan->q);
     if (may_change_in_shards(r)) {
         struct batch_list returned = {0};
         bool is_done = false;

@@ -155,7 +155,8 @@ def only_what_is_taken(c):
     """A query locks no rows beyond those that its consumer takes. The numbers are PostgreSQL's."""
     conn, other = c.connect(), c.connect()
     consumers = {"SELECT EXISTS ({})": 1, "SELECT * FROM ({}) s LIMIT 4": 4, "DO $$DECLARE x int; BEGIN {} INTO x; END$$": 1,
-                 "CREATE FUNCTION first() RETURNS int LANGUAGE sql AS $${}$$; SELECT first()": 1}
+                 "CREATE FUNCTION first() RETURNS int LANGUAGE sql AS $${}$$; SELECT first()": 1,
+                 "WITH w AS MATERIALIZED ({}) TABLE w LIMIT 2": 2, "WITH w AS MATERIALIZED ({}) INSERT INTO done TABLE w LIMIT 2": 2}
     queries = {"": 0, "ORDER BY id": 0, "ORDER BY -id LIMIT 6 OFFSET 1": 1, "JOIN payload p ON p.job = j.id": 0}
     for t in TABLES:
         fill(conn, t, 8)
