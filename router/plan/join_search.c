@@ -342,6 +342,26 @@ static void consider_lookup(const struct order_search *s, struct tree *t, const 
     }
 }
 
+static bool streams_recursion(const struct rel *r)
+{
+    while (r->kind == REL_PROJECT || r->kind == REL_FILTER || r->kind == REL_SRF || r->is_lateral ||
+           r->keeps_order || (r->kind == REL_CTE && r->cte->dml == NULL)) {
+        r = r->kind == REL_CTE ? r->cte->rel : r->left;
+    }
+    return r->kind == REL_RECURSE;
+}
+
+/* Whether the tree may have no end but the LIMIT, so that it must not be read as a whole. */
+static bool may_be_endless(const struct order_search *s, const struct tree *t)
+{
+    for (int i = 0; i < s->g->n && s->g->first.limit > 0 && s->g->first.n == 0; i++) {
+        if (set_has(&t->inputs, i) && streams_recursion(s->g->inputs[i].rel)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void choose_keyed_method(const struct order_search *s, struct tree *t, double pairs)
 {
     struct planner *p = s->g->p;
@@ -355,7 +375,8 @@ static void choose_keyed_method(const struct order_search *s, struct tree *t, do
     if (kind == JOIN_INNER) {
         consider(s, t, (struct tree){.left = b, .right = a, .x = hash.x});
         consider_lookup(s, t, b, a, b, pairs);
-    } else if (s->outlined != NULL || (b->x.rows > STATS_FEW_ROWS && p->estimates->is_informed)) {
+    } else if (s->outlined != NULL ||
+               (b->x.rows > STATS_FEW_ROWS && p->estimates->is_informed && !may_be_endless(s, a))) {
         hash.x.keeps_left = true;
         consider(s, t, hash);
     }

@@ -43,3 +43,9 @@ SELECT count(*) FROM (SELECT n FROM alike GROUP BY n HAVING count(*) = 1 AND n::
 -- A join stays above a sort if its condition can fail, and keeps the order of the sort's equal rows.
 SELECT id FROM (SELECT id FROM runner ORDER BY name) z WHERE 3000 / (999 - id) IN (SELECT id FROM runner) LIMIT 1
 SELECT * FROM (SELECT DISTINCT ON (club) club, id FROM (SELECT * FROM runner ORDER BY club, id DESC) r) z WHERE club IN (SELECT x FROM unnest(ARRAY[5, 3]) x)
+-- A LIMIT ends a recursion that a sub-select filters.
+SET statement_timeout = '20s'
+WITH RECURSIVE r (n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM r) SELECT n FROM r WHERE n IN (SELECT club FROM runner) LIMIT 3
+WITH RECURSIVE r (n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM r) SELECT n FROM r WHERE NOT EXISTS (SELECT FROM runner WHERE club = n) LIMIT 1
+WITH RECURSIVE r (n) AS MATERIALIZED (SELECT 1 UNION ALL SELECT n + 1 FROM r) SELECT n, (SELECT count(*) FROM runner WHERE club = n) FROM r WHERE n IN (SELECT club FROM runner) LIMIT 2
+RESET statement_timeout
