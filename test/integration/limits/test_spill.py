@@ -60,6 +60,12 @@ def queries():
             expect(s.metric("sherd_temp_written_bytes_total") > before, f"{sql} wrote nothing")
         plan = str(run(conn, "EXPLAIN ANALYZE " + SORT))
         expect(plan.count("Disk Usage: ") == 1, plan)
+        for test, count in ("EXISTS", N // 3 * 2), ("NOT EXISTS", N // 3):  # Such a join keeps the order of its source.
+            sql = (f"SELECT count(*), bool_and(i > before) FROM (SELECT i, lag(i) OVER () AS before FROM {ROWS} a "
+                   f"WHERE {test} (SELECT FROM {ROWS} b WHERE b.t = a.t AND b.i % 3 > 0)) q")
+            expect(run(conn, sql) == [(count, True)], f"{test} changes the order")
+            plan = str(run(conn, "EXPLAIN ANALYZE " + sql))
+            expect(re.search(r"Hash Join[^>]*Disk Usage", plan), plan)
         run(conn, "SET statement_timeout = 500")
         expect(sqlstate(conn, SORT.replace(str(N), "2000000000")) == "57014", "a sort without end")
         nothing_is_left(s)

@@ -108,10 +108,11 @@ static struct op *make_ordered_join(struct trial *t)
     static const int keys[] = {0};
     struct op *left = random_rows(t);
     struct op *right = random_rows(t);
+    static const enum join_kind kinds[] = {JOIN_SEMI, JOIN_ANTI, JOIN_LEFT};
     struct op *join =
-        op_join_numbered(t->a, &t->ctx, t->variant % 2 == 0 ? JOIN_SEMI : JOIN_ANTI, left, right, 1,
-                         keys, keys, call2(t->a, "op:>", number(t, 2), number(t, NCOLS + 2)));
-    if (temp_owner() != NULL && t->variant >= 2) {
+        op_join_numbered(t->a, &t->ctx, kinds[t->variant % 3], left, right, 1, keys, keys,
+                         call2(t->a, "op:>", number(t, 2), number(t, NCOLS + 2)));
+    if (temp_owner() != NULL && t->variant >= 3) {
         op_join_keep_left(join);
     }
     return op_join_in_order(t->a, join, NCOLS);
@@ -277,7 +278,7 @@ static void joins_agree(void **state)
     (void)state;
     agrees_with_memory(make_join, 2 * (JOIN_ANTI + 1));
     agrees_with_memory(make_block_join, 3 * (JOIN_ANTI + 1));
-    agrees_with_memory(make_ordered_join, 4);
+    agrees_with_memory(make_ordered_join, 6);
 }
 
 static void aggregates_agree(void **state)
