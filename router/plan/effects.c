@@ -355,7 +355,7 @@ static void find_trace(struct trace_search *s, const struct rel *r)
 }
 
 /* A tree that reads one WITH query is taken to read all, so that each is visited only once. */
-static bool leaves_trace(const struct query *q, const struct rel *r)
+bool rel_is_lazy(const struct query *q, const struct rel *r)
 {
     struct trace_search s = {.q = q};
     find_trace(&s, r);
@@ -369,7 +369,7 @@ static bool leaves_trace(const struct query *q, const struct rel *r)
 
 bool expr_has_lazy_subselect(const struct query *q, const struct expr *e)
 {
-    bool has = e->kind == EXPR_SUBPLAN && leaves_trace(q, q->subplans[e->index]->rel);
+    bool has = e->kind == EXPR_SUBPLAN && rel_is_lazy(q, q->subplans[e->index]->rel);
     for (int i = 0; i < e->nargs && !has; i++) {
         has = expr_has_lazy_subselect(q, e->args[i]);
     }

@@ -4,6 +4,7 @@
 #include "access.h"
 #include "append.h"
 #include "early/lookup_tree.h"
+#include "effects.h"
 #include "estimate.h"
 #include "outline/outline.h"
 #include "search.h"
@@ -149,12 +150,21 @@ static void join_terms(struct planner *p, struct rel *r, struct pnode *j, struct
     j->rows = estimate_rel(p, r);
 }
 
+/* Whether the left side is one row at most, without which a lazy sub-select (effects.h) must not run. */
+static bool waits_for_point(const struct planner *p, const struct rel *r, const struct pnode *left)
+{
+    left = left->kind == P_FILTER ? left->left : left;
+    return !join_gives_pairs(r->join) && left->kind == P_SCAN && left->scan->is_point &&
+           rel_is_lazy(p->q, r->right);
+}
+
 struct status *physical_hash_join(struct planner *p, struct rel *r, struct pnode *left,
                                   struct pnode *right, struct pnode **out)
 {
     struct pnode *j = *out = pnode_new(p, P_JOIN, NULL);
     join_terms(p, r, j, left, right);
-    j->keeps_left = r->is_paired || (j->nkeys > 0 && estimate_of(p, r)->keeps_left);
+    j->keeps_left = r->is_paired || waits_for_point(p, r, left) ||
+                    (j->nkeys > 0 && estimate_of(p, r)->keeps_left);
     return p->st;
 }
 
