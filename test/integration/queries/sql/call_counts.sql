@@ -146,10 +146,10 @@ SELECT ARRAY(SELECT (SELECT v + 0 * i.id FROM draw(k / k + 0 * id) v) FROM i) FR
 SELECT ARRAY(SELECT (SELECT v + 0 * i.id FROM draw((SELECT k / k)) v) FROM i) FROM o
 SELECT ARRAY(SELECT (SELECT max(v || id) FROM unnest(ARRAY[repeat('x', k) || nextval('n')]) v) FROM i) FROM o
 SELECT ARRAY(SELECT (SELECT v + 0 * id FROM generate_series(nextval('n') + k, 1000000) v LIMIT 1) FROM i) FROM o
-SELECT k, v FROM o, draw(k) v
+SELECT id, v FROM i, draw(id) v
 -- A statement that writes computes a WITH query only as far as it reads it.
 WITH w AS MATERIALIZED (SELECT nextval('n') v FROM job) INSERT INTO drawn SELECT v FROM w LIMIT 2 RETURNING p; SELECT currval('n')
-WITH w AS (SELECT id, nextval('n') FROM job), x AS MATERIALIZED (TABLE w) UPDATE job SET taken = true WHERE id IN ((SELECT id FROM w LIMIT 1), (SELECT id FROM x OFFSET 2 LIMIT 1)) RETURNING id; SELECT currval('n')
+WITH w AS (SELECT id, nextval('n') FROM generate_series(1, 9) id), x AS MATERIALIZED (TABLE w) UPDATE job SET taken = true WHERE id IN ((SELECT id FROM w LIMIT 1), (SELECT id FROM x OFFSET 2 LIMIT 1)) RETURNING id; SELECT currval('n')
 WITH w AS MATERIALIZED (SELECT nextval('n') v FROM job), d AS (DELETE FROM drawn WHERE EXISTS (TABLE w)) SELECT v FROM w LIMIT 2; SELECT currval('n')
 WITH w AS MATERIALIZED (SELECT id, nextval('n') FROM job) INSERT INTO job SELECT id + 299 FROM w LIMIT 400 ON CONFLICT (id) DO UPDATE SET g = 0; SELECT count(*), currval('n') FROM job
-WITH w AS MATERIALIZED (SELECT 1 / (nextval('n') * 0 + 2 - id) v FROM job) INSERT INTO drawn SELECT v FROM w LIMIT 2
+WITH w AS MATERIALIZED (SELECT 1 / (nextval('n') * 0 + 2 - id) v FROM generate_series(1, 9) id) INSERT INTO drawn SELECT v FROM w LIMIT 2
