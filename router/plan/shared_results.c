@@ -103,7 +103,20 @@ static struct expr *outer_column_behind(const struct query *q, const struct rel 
 struct input {
     const struct query *q;
     const struct rel *rows;
+    const int *outer; /* of the sub-select that is visited */
 };
+
+/* Whether a subquery that uses this outer var may have a WITH clause, so that it is not merged either. */
+static bool may_have_with(const struct input *in, int var)
+{
+    for (int i = 0; i < in->q->nctes; i++) {
+        const struct scope *sc = in->q->ctes[i]->scope;
+        if (sc->outer != in->outer && layout_find(sc->nouter, sc->outer, var) >= 0) {
+            return true;
+        }
+    }
+    return false;
+}
 
 /* PostgreSQL merges such a subquery into its parent, whose sub-selects then use the outer column. */
 static void pass_outer_columns(struct expr **e, void *ctx)
@@ -115,13 +128,13 @@ static void pass_outer_columns(struct expr **e, void *ctx)
         struct expr *outer = (*arg)->kind == EXPR_COLUMN
                                  ? outer_column_behind(in->q, in->rows, (*arg)->index)
                                  : NULL;
-        *arg = outer != NULL ? outer : *arg;
+        *arg = outer != NULL && !may_have_with(in, outer->index) ? outer : *arg;
     }
 }
 
-static void visit_exprs(const struct query *q, const struct rel *r)
+static void visit_exprs(const struct query *q, const struct rel *r, const int *outer)
 {
-    struct input in = {q, r->left};
+    struct input in = {q, r->left, outer};
     for (int i = 0; r->kind == REL_PROJECT && i < r->nexprs; i++) {
         expr_walk(&r->exprs[i], pass_outer_columns, &in);
     }
@@ -164,7 +177,7 @@ static struct status *visit(const struct query *q, const struct rel *r, struct r
     TRY(stack_check());
     for (; r != NULL; r = r->left) {
         if (around.kind != NOT_REPEATED) {
-            visit_exprs(q, r);
+            visit_exprs(q, r, around.vars);
         }
         if (r->kind == REL_CTE) {
             TRY(visit_cte(q, r->cte, around, may_differ));

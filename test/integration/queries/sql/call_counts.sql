@@ -126,6 +126,8 @@ SELECT ARRAY(SELECT (SELECT nextval('n') + 0 * x) FROM (SELECT k AS x FROM i LIM
 SELECT ARRAY(SELECT (SELECT nextval('n') + 0 * x) FROM (SELECT k AS x FROM i FOR SHARE) s) FROM o
 SELECT ARRAY(SELECT (SELECT nextval('n') + 0 * x) FROM (SELECT k AS x FROM (SELECT id FROM i LIMIT 2) p) s) FROM o
 SELECT ARRAY(SELECT (SELECT nextval('n') + 0 * x) FROM (SELECT k AS x FROM unnest(ARRAY[1, 2])) s) FROM o
+SELECT ARRAY(SELECT (SELECT nextval('n') + 0 * x) FROM (WITH w AS (TABLE i) SELECT k AS x FROM w) s) FROM o
+SELECT ARRAY(WITH w AS (TABLE i) SELECT (SELECT nextval('n') + 0 * x) FROM (SELECT k AS x FROM w) s) FROM o
 -- A sub-select with side effects does not run unless a row needs it.
 CREATE TABLE job (id int PRIMARY KEY, g int, h int, taken bool DEFAULT false); CREATE INDEX ON job (h); INSERT INTO job SELECT x, x, x FROM generate_series(1, 300) x; ANALYZE job
 CREATE FUNCTION claim() RETURNS int LANGUAGE sql AS $$SELECT nextval('n')::int * 0 + 1$$
