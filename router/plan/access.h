@@ -60,8 +60,8 @@ struct access_request access_lookup(struct planner *p, struct rel *inner, int nt
 /* physical.c: as is_pushable(), if the expression's lazy sub-selects (effects.h) run in any case. */
 bool is_pushable_eagerly(const struct planner *p, const struct expr *e);
 /* physical_scan.c: whether the shards may test condition i of a scan with this path. */
-bool path_can_push(const struct planner *p, const struct access_path *path, int nconds,
-                   struct expr *const *conds, int i);
+bool path_can_push(const struct planner *p, const struct access_request *q,
+                   const struct access_path *path, int i);
 
 /* access_order.c */
 struct access_order access_order(const struct key_desc *key, const struct access_request *q,

@@ -325,8 +325,11 @@ bool ctes_are_lazy(const struct query *q)
 
 struct trace_search {
     const struct query *q;
+    const struct rel *scanned;
+    bool has_trace;
+    bool has_lock;
     bool reads_cte;
-    bool is_found;
+    bool reads_other; /* a table that is not the scanned one */
 };
 
 static void find_trace(struct trace_search *s, const struct rel *r);
@@ -335,7 +338,7 @@ static void find_trace_in_expr(void *search, const struct expr *e)
 {
     struct trace_search *s = search;
     enum call_kind kind = kind_of(e->func);
-    s->is_found |= kind == CALL_DRAWS_SEQUENCE || kind == CALL_UNKNOWN;
+    s->has_trace |= kind == CALL_DRAWS_SEQUENCE || kind == CALL_UNKNOWN;
     if (e->kind == EXPR_SUBPLAN) {
         find_trace(s, s->q->subplans[e->index]->rel);
     }
@@ -346,30 +349,33 @@ static void find_trace_in_expr(void *search, const struct expr *e)
 
 static void find_trace(struct trace_search *s, const struct rel *r)
 {
-    for (; r != NULL && !s->is_found; r = r->left) {
-        s->is_found = r->kind == REL_LOCK || r->lock != LOCK_NONE;
+    for (; r != NULL && !s->has_trace; r = r->left) {
+        s->has_lock |= r->kind == REL_LOCK || r->lock != LOCK_NONE;
         s->reads_cte |= r->kind == REL_CTE && r->cte->dml == NULL;
+        s->reads_other |=
+            r->kind == REL_TABLE && (s->scanned == NULL || s->scanned->table->id != r->table->id);
         rel_exprs(r, find_trace_in_expr, s);
         find_trace(s, r->right);
     }
 }
 
-/* A tree that reads one WITH query is taken to read all, so that each is visited only once. */
-bool rel_is_lazy(const struct query *q, const struct rel *r)
+bool rel_is_lazy(const struct query *q, const struct rel *r, const struct rel *scanned)
 {
-    struct trace_search s = {.q = q};
+    struct trace_search s = {.q = q,
+                             .scanned = scanned != NULL && !scanned->is_only ? scanned : NULL};
     find_trace(&s, r);
+    /* A tree that reads one WITH query is taken to read all, so that each is visited only once. */
     for (int i = 0; s.reads_cte && i < q->nctes; i++) {
         if (q->ctes[i]->is_decided && q->ctes[i]->may_differ) {
             find_trace(&s, q->ctes[i]->rel);
         }
     }
-    return s.is_found;
+    return s.has_trace || (s.has_lock && s.reads_other);
 }
 
 bool expr_has_lazy_subselect(const struct query *q, const struct expr *e)
 {
-    bool has = e->kind == EXPR_SUBPLAN && rel_is_lazy(q, q->subplans[e->index]->rel);
+    bool has = e->kind == EXPR_SUBPLAN && rel_is_lazy(q, q->subplans[e->index]->rel, NULL);
     for (int i = 0; i < e->nargs && !has; i++) {
         has = expr_has_lazy_subselect(q, e->args[i]);
     }

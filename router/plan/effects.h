@@ -50,8 +50,10 @@ bool expr_is_stateful(const struct expr *e);
 bool write_is_stateful(const struct plan_write *w);
 /* Whether a materialized WITH query has volatile calls or locks, and its readers may leave rows unread. */
 bool ctes_are_lazy(const struct query *q);
-/* Whether a sub-select is *lazy*: it leaves a trace or locks rows, so it must not run unless a row needs it. */
-bool rel_is_lazy(const struct query *q, const struct rel *r);
+/* Whether a sub-select is *lazy*: it leaves a trace or locks rows, so it must not run unless a row needs
+ * it. `scanned` is NULL, or a table whose only condition has the sub-select. If that locks only rows of
+ * the same table, then either a row needs it or there is nothing to lock. */
+bool rel_is_lazy(const struct query *q, const struct rel *r, const struct rel *scanned);
 bool expr_has_lazy_subselect(const struct query *q, const struct expr *e);
 
 #endif

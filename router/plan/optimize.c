@@ -11,6 +11,7 @@
  *
  * Terms with volatile functions stay where they were written.
  */
+#include "effects.h"
 #include "extremes.h"
 #include "early/first_rows.h"
 #include "large_query.h"
@@ -313,8 +314,26 @@ static struct expr *test_with_lhs(struct planner *p, const struct subplan *sp, c
     return expr_substitute(p, sp->test, sp->nlhs, sp->lhs_vars, e->args);
 }
 
-/* A term of WHERE over `left` as a join; NULL when it stays a term. */
-static struct rel *semi_join(struct planner *p, struct rel *left, struct expr *cond)
+/* Whether a column of e may be in the key of an index. */
+static bool may_be_indexed(const struct query *q, const struct expr *e)
+{
+    const struct var *v = e->kind == EXPR_COLUMN ? &q->vars[e->index] : NULL;
+    const Sherd__V1__TableDesc *t = v != NULL && v->table != NULL ? v->table->table : NULL;
+    bool may = v != NULL && t == NULL;
+    for (size_t i = 0; t != NULL && i < t->n_indexes; i++) {
+        for (size_t k = 0; k < t->indexes[i]->n_columns; k++) {
+            uint32_t ordinal = t->indexes[i]->columns[k]->ordinal;
+            may |= (int)ordinal == v->ordinal || t->columns[ordinal]->is_virtual;
+        }
+    }
+    for (int i = 0; i < e->nargs && !may; i++) {
+        may = may_be_indexed(q, e->args[i]);
+    }
+    return may;
+}
+
+/* A term of WHERE over `left` as a join; NULL when it stays a term. is_alone: there is no other. */
+static struct rel *semi_join(struct planner *p, struct rel *left, struct expr *cond, bool is_alone)
 {
     bool negate = cond->kind == EXPR_NOT;
     const struct expr *e = negate ? cond->args[0] : cond;
@@ -333,6 +352,10 @@ static struct rel *semi_join(struct planner *p, struct rel *left, struct expr *c
     }
     if (sp->may_differ && p->repeats > 0 && !is_per_row) {
         return NULL; /* A join would run it again each time that it is opened. */
+    }
+    if (sp->nouter == 0 && expr_has_kind(e, EXPR_COLUMN) && !may_be_indexed(p->q, e) &&
+        rel_is_lazy(p->q, sp->rel, is_alone && left->kind == REL_TABLE ? left : NULL)) {
+        return NULL; /* It gives no keys, and a join would run it although no row may need it. */
     }
     struct rel *right;
     struct cond_list on = {0};
@@ -735,7 +758,7 @@ static struct rel *push_filter(struct planner *p, struct rel *r, struct cond_lis
         cond_take(p, &split, r->conds[i]);
     }
     for (int i = 0; i < split.n; i++) {
-        struct rel *j = semi_join(p, in, split.e[i]);
+        struct rel *j = semi_join(p, in, split.e[i], split.n + conds->n == 1);
         if (j != NULL) {
             in = j;
         } else {

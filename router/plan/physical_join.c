@@ -150,12 +150,12 @@ static void join_terms(struct planner *p, struct rel *r, struct pnode *j, struct
     j->rows = estimate_rel(p, r);
 }
 
-/* Whether the left side is one row at most, without which a lazy sub-select (effects.h) must not run. */
+/* Whether the left side is a point lookup, without whose rows a lazy sub-select must not run. */
 static bool waits_for_point(const struct planner *p, const struct rel *r, const struct pnode *left)
 {
     left = left->kind == P_FILTER ? left->left : left;
     return !join_gives_pairs(r->join) && left->kind == P_SCAN && left->scan->is_point &&
-           rel_is_lazy(p->q, r->right);
+           rel_is_lazy(p->q, r->right, NULL);
 }
 
 struct status *physical_hash_join(struct planner *p, struct rel *r, struct pnode *left,

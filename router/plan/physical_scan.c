@@ -135,26 +135,35 @@ static bool has_subselect(const struct expr *e, int index)
     return has;
 }
 
-/* Whether e has a lazy sub-select that the keys of the path do not need. */
-static bool waits_for_row(const struct planner *p, const struct access_path *path, int nconds,
-                          struct expr *const *conds, const struct expr *e)
+static bool has_branches(const struct expr *e)
 {
-    bool does = e->kind == EXPR_SUBPLAN && expr_has_lazy_subselect(p->q, e);
-    for (int i = 0; i < nconds && does && path->narrows != NULL; i++) {
-        does = !path->narrows[i] || !has_subselect(conds[i], e->index);
+    return expr_has_kind(e, EXPR_OR) || expr_has_kind(e, EXPR_AND) || expr_has_kind(e, EXPR_CASE) ||
+           expr_has_kind(e, EXPR_COALESCE);
+}
+
+/* Whether e has a lazy sub-select that the keys of the path do not need. */
+static bool waits_for_row(const struct planner *p, const struct access_request *q,
+                          const struct access_path *path, const struct expr *e)
+{
+    bool does = e->kind == EXPR_SUBPLAN &&
+                rel_is_lazy(p->q, p->q->subplans[e->index]->rel,
+                            q->nconds == 1 && !has_branches(q->conds[0]) ? q->table : NULL);
+    for (int i = 0; i < q->nconds && does && path->narrows != NULL; i++) {
+        does = !path->narrows[i] || !has_subselect(q->conds[i], e->index);
     }
     for (int i = 0; i < e->nargs && !does; i++) {
-        does = waits_for_row(p, path, nconds, conds, e->args[i]);
+        does = waits_for_row(p, q, path, e->args[i]);
     }
     return does;
 }
 
-bool path_can_push(const struct planner *p, const struct access_path *path, int nconds,
-                   struct expr *const *conds, int i)
+bool path_can_push(const struct planner *p, const struct access_request *q,
+                   const struct access_path *path, int i)
 {
+    const struct expr *cond = q->conds[i];
     /* PostgreSQL, too, tests a condition without a column before it reads a row. */
-    return is_pushable_eagerly(p, conds[i]) && (!expr_has_kind(conds[i], EXPR_COLUMN) ||
-                                                !waits_for_row(p, path, nconds, conds, conds[i]));
+    return is_pushable_eagerly(p, cond) &&
+           (!expr_has_kind(cond, EXPR_COLUMN) || !waits_for_row(p, q, path, cond));
 }
 
 /* The scan of the path with the table's own conditions: those that the shards cannot test are in a
@@ -163,6 +172,7 @@ static struct pnode *path_node(struct planner *p, struct rel *t, const struct ac
                                int nconds, struct expr **conds, const struct pnode *outer)
 {
     struct scan *s = path->scan;
+    const struct access_request q = {.table = t, .nconds = nconds, .conds = conds};
     template_init(p, t, s);
     struct expr **pushed = ARENA_ARRAY(p->a, struct expr *, nconds + 1);
     struct expr **above = ARENA_ARRAY(p->a, struct expr *, nconds + 1);
@@ -174,7 +184,7 @@ static struct pnode *path_node(struct planner *p, struct rel *t, const struct ac
         }
         /* A scan that locks must test all that it can. scan_can_lock() has seen to the lazy ones. */
         bool can_push = t->lock != LOCK_NONE ? is_pushable_eagerly(p, conds[i])
-                                             : path_can_push(p, path, nconds, conds, i);
+                                             : path_can_push(p, &q, path, i);
         if (can_push && !(has_call_above && expr_is_late(conds[i]))) {
             pushed[npushed++] = conds[i];
         } else {

@@ -231,17 +231,17 @@ static bool scan_can_lock(struct planner *p, const struct rel *lock, const struc
     if (scan == NULL || lock->row_locks->is_nullable) {
         return false;
     }
+    const struct access_request q = {
+        .table = lock->row_locks->rel, .nconds = scan->nconds, .conds = scan->conds};
     struct access_path path = {0};
     for (int i = 0; i < scan->nconds; i++) {
         if (is_pushable(p, scan->conds[i])) {
             continue;
         }
         if (path.scan == NULL && is_pushable_eagerly(p, scan->conds[i])) { /* It may give keys. */
-            path = access_path(p, &(struct access_request){.table = lock->row_locks->rel,
-                                                           .nconds = scan->nconds,
-                                                           .conds = scan->conds});
+            path = access_path(p, &q);
         }
-        if (!path_can_push(p, &path, scan->nconds, scan->conds, i)) {
+        if (!path_can_push(p, &q, &path, i)) {
             return false;
         }
     }
