@@ -50,7 +50,7 @@ set(frontend ${root}/router/frontend)
 sherd_fuzz(fuzz_pgwire COUNT 3000
   SOURCES ../unit/router/fake_session.c ${frontend}/batch.c ${frontend}/conn.c ${frontend}/encode.c ${frontend}/input.c
           ${frontend}/listen.c ${frontend}/oauth_bearer.c ${frontend}/query.c ${root}/router/catalog/passwords/scram.c ${frontend}/startup.c
-          ${root}/router/catalog/encoding/encoding_binary.c ${root}/router/decoding/command_parse.c
+          ${root}/router/catalog/encoding/encoding_binary.c ${root}/router/decoding/command_parse.c ${root}/router/session/report_fields.c
   LINK sherd::sql sherd::api_proto PkgConfig::OPENSSL PkgConfig::ICU
   PRIVATE_INCLUDE ${frontend} ${root}/router ${root}/router/include ${root}/metadata/include
                   ${root}/replication/include ${root}/api/include ${root}/test/unit/router)
