@@ -42,7 +42,7 @@ target_include_directories(sherd PRIVATE ${CMAKE_CURRENT_SOURCE_DIR}/cli)
 sherd_link_in(sherd)
 target_sources(sherd PRIVATE
   cli/bisect.c cli/branch.c cli/branch_command.c cli/branch_diff.c cli/branch_script.c cli/changes.c cli/debug.c cli/quote.c
-  cli/extension/command.c cli/local/damage.c cli/recent_statements.c cli/rehearse.c cli/watch.c)
+  cli/extension/command.c cli/local/damage.c cli/local/files.c cli/recent_statements.c cli/rehearse.c cli/watch.c)
 target_sources(sherd PRIVATE
   cli/sql_crosstab.c
   cli/sql_arguments.c cli/sql_conditions.c cli/sql_describe.c cli/sql_encoding.c cli/sql_errors.c cli/sql_format.c

@@ -11,7 +11,7 @@
 #include "api/timestamps.h"
 #include "base/check.h"
 #include "catalog/builtin_ids.h"
-#include "catalog/key_access.h"
+#include "catalog/placement/key_access.h"
 #include "metadata/cluster_time.h"
 #include "metadata/rescue.h"
 #include "sql/datetime.h"

@@ -19,7 +19,7 @@
 #include "row_locks.h"
 #include "sharing.h"
 #include "simplify.h"
-#include "source_order.h"
+#include "subselects/source_order.h"
 
 #include "analyze/rel_facts.h"
 #include "analyze/rights.h"

@@ -24,6 +24,7 @@
 #include "cli.h"
 #include "cluster.h"
 #include "damage.h"
+#include "files.h"
 #include "grpc/health/v1/health.pb-c.h"
 
 #include <arpa/inet.h>
@@ -114,58 +115,6 @@ static char *node_path(const struct cluster *c, int number, const char *name)
     return mem_printf("%s/node%d%s%s", c->dir, number, name[0] == '\0' ? "" : "/", name);
 }
 
-static struct status *make_dirs(const char *path)
-{
-    char *copy = mem_strdup(path);
-    struct status *st = NULL;
-    for (char *p = copy + 1; st == NULL; p++) {
-        if (*p != '/' && *p != '\0') {
-            continue;
-        }
-        char keep = *p;
-        *p = '\0';
-        if (mkdir(copy, 0700) != 0 && errno != EEXIST) {
-            st = status_new(IO, "cannot create the directory \"%s\": %s", copy, strerror(errno));
-        }
-        *p = keep;
-        if (keep == '\0') {
-            break;
-        }
-    }
-    mem_free(copy);
-    return st;
-}
-
-/* Whole or not at all: by a rename. */
-static struct status *write_file(const char *path, const char *text)
-{
-    char *temporary = mem_printf("%s.new", path);
-    FILE *f = fopen(temporary, "w");
-    bool is_well = f != NULL && fputs(text, f) >= 0;
-    if (f != NULL) {
-        is_well = fflush(f) == 0 && is_well;
-        is_well = fsync(fileno(f)) == 0 && is_well;
-        is_well = fclose(f) == 0 && is_well;
-    }
-    is_well = is_well && rename(temporary, path) == 0;
-    struct status *st =
-        is_well ? NULL : status_new(IO, "cannot write \"%s\": %s", path, strerror(errno));
-    mem_free(temporary);
-    return st;
-}
-
-/* The whole of a small file with a NUL, or NULL (errno). */
-static char *read_small(const char *path, char *text, size_t size)
-{
-    FILE *f = fopen(path, "r");
-    if (f == NULL) {
-        return NULL;
-    }
-    text[fread(text, 1, size - 1, f)] = '\0';
-    (void)fclose(f);
-    return text;
-}
-
 /* Takes blanks, the word and a number of at most max off *text. */
 static bool take_number(const char **text, const char *word, uint64_t max, uint64_t *out)
 {
@@ -196,7 +145,7 @@ static struct status *read_cluster(struct cluster *c)
     char *path = mem_printf("%s/cluster", c->dir);
     char text[256];
     struct status *st = NULL;
-    const char *p = read_small(path, text, sizeof(text));
+    const char *p = local_read_small(path, text, sizeof(text));
     uint64_t nodes = 0;
     uint64_t port = 0;
     if (p == NULL) {
@@ -240,7 +189,7 @@ static struct status *write_cluster(const struct cluster *c)
     }
     buf_put_u8(&b, 0);
     char *path = mem_printf("%s/cluster", c->dir);
-    struct status *st = write_file(path, (const char *)b.data);
+    struct status *st = local_write_file(path, (const char *)b.data);
     mem_free(path);
     buf_deinit(&b);
     return st;
@@ -281,7 +230,7 @@ static struct status *write_config(const struct cluster *c, int number)
                c->is_secure ? "password_file: ../password\ntls:\n  dir: ../certs" : "auth: trust");
     buf_put_u8(&b, 0);
     char *path = node_path(c, number, "sherd.yaml");
-    struct status *st = write_file(path, (const char *)b.data);
+    struct status *st = local_write_file(path, (const char *)b.data);
     mem_free(path);
     buf_deinit(&b);
     return st;
@@ -347,7 +296,7 @@ static void find_process(const struct cluster *c, struct node *n)
     n->pidfd = -1;
     char *path = node_path(c, n->number, "pid");
     char text[64];
-    const char *p = read_small(path, text, sizeof(text));
+    const char *p = local_read_small(path, text, sizeof(text));
     mem_free(path);
     uint64_t number = 0;
     uint64_t started = 0;
@@ -418,7 +367,7 @@ static struct status *record_pid(const struct cluster *c, const struct node *n)
     unsigned long long started = stat_field(n->pid, STAT_START_TIME);
     (void)snprintf(text, sizeof(text), "%d %llu\n", (int)n->pid, started);
     char *path = node_path(c, n->number, "pid");
-    struct status *st = write_file(path, text);
+    struct status *st = local_write_file(path, text);
     mem_free(path);
     return st;
 }
@@ -801,7 +750,7 @@ static int running_count(const struct cluster *c)
 static struct status *start_node(struct cluster *c, struct node *n)
 {
     char *folder = node_path(c, n->number, "");
-    struct status *st = make_dirs(folder);
+    struct status *st = local_make_dirs(folder);
     mem_free(folder);
     TRY(st);
     TRY(write_config(c, n->number));
@@ -1107,7 +1056,7 @@ static struct status *open_cluster(const struct arguments *a, struct cluster *c)
         return status_hint(status_new(INVALID, "node %ld has been removed", a->number),
                            "\"sherd local add\" starts a new node.");
     }
-    TRY(make_dirs(c->dir));
+    TRY(local_make_dirs(c->dir));
     if (strcmp(a->command, "status") != 0) {
         TRY(lock_cluster(c));
     }

@@ -3,7 +3,7 @@
 
 #include "analyze/analyze.h"
 #include "base/scoped.h"
-#include "catalog/key_access.h"
+#include "catalog/placement/key_access.h"
 #include "exec/write/exclusion.h"
 #include "schema/schema_txn.h"
 #include "session/identity.h"

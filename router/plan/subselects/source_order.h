@@ -5,10 +5,10 @@
  *
  * `on` only holds the conditions of the join.
  */
-#ifndef ROUTER_PLAN_SOURCE_ORDER_H
-#define ROUTER_PLAN_SOURCE_ORDER_H
+#ifndef ROUTER_PLAN_SUBSELECTS_SOURCE_ORDER_H
+#define ROUTER_PLAN_SUBSELECTS_SOURCE_ORDER_H
 
-#include "pnode.h"
+#include "plan/pnode.h"
 
 /* The rows of `left` that pass a semi join or an anti join. Where it can, the join goes below a sort.
  * A table has no order of its own, so it may be looked up by the keys of the right side. */

@@ -9,11 +9,11 @@
  * Groups that nobody asks for are computed, too, so nothing below the join may be able to fail.
  * The sub-select's own tree is left as it is: another copy of the expression may still run it.
  */
-#include "rewrite.h"
+#include "plan/rewrite.h"
 
 #include "analyze/analyze.h"
 #include "analyze/rel_facts.h"
-#include "outline/outline.h"
+#include "plan/outline/outline.h"
 #include "source_order.h"
 #include "sql/entry_form.h"
 

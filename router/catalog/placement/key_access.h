@@ -1,8 +1,8 @@
 /* Keys hold values of rows. These functions decide who may see them, where a message or a view shows a key. */
-#ifndef ROUTER_CATALOG_KEY_ACCESS_H
-#define ROUTER_CATALOG_KEY_ACCESS_H
+#ifndef ROUTER_CATALOG_PLACEMENT_KEY_ACCESS_H
+#define ROUTER_CATALOG_PLACEMENT_KEY_ACCESS_H
 
-#include "acl.h"
+#include "catalog/acl.h"
 
 /* Whether the actor has SELECT on the whole table, and no policy hides rows from it. */
 bool may_see_keys(struct actor a, const Sherd__V1__TableDesc *t);

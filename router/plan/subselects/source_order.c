@@ -2,9 +2,9 @@
 #include "source_order.h"
 
 #include "analyze/rel_facts.h"
-#include "large_query.h"
-#include "rewrite.h"
-#include "simplify.h"
+#include "plan/large_query.h"
+#include "plan/rewrite.h"
+#include "plan/simplify.h"
 #include "sql/join.h"
 
 /* Whether the statement itself says in which order these rows come. */
