@@ -14,6 +14,7 @@
 /* clang-format off */
 /* The name of a type is also pasted into the query, where that of an array is spelled differently. */
 #define TYPE__float4 TYPE_FLOAT4_ARRAY
+#define TYPE__text TYPE_TEXT_ARRAY
 #define ONE_ROW "(SELECT) one"
 #define NO_ROWS "(SELECT) one WHERE false"
 #define SEEN(value) "CASE WHEN started IS NOT NULL THEN " value " END" /* in sherd_progress, by this role */
@@ -74,6 +75,16 @@
     V(pg_catalog, pg_stat_slru, 12232, NO_ROWS, \
       NONE(name, TEXT) NONE(blks_zeroed, INT8) NONE(blks_hit, INT8) NONE(blks_read, INT8) NONE(blks_written, INT8) \
       NONE(blks_exists, INT8) NONE(flushes, INT8) NONE(truncates, INT8) NONE(stats_reset, TIMESTAMPTZ)) \
+    V(pg_catalog, pg_file_settings, 12110, NO_ROWS, \
+      NONE(sourcefile, TEXT) NONE(sourceline, INT4) NONE(seqno, INT4) NONE(name, TEXT) NONE(setting, TEXT) \
+      NONE(applied, BOOL) NONE(error, TEXT)) \
+    V(pg_catalog, pg_hba_file_rules, 12114, NO_ROWS, \
+      NONE(line_number, INT4) NONE(type, TEXT) NONE(database, _text) NONE(user_name, _text) NONE(address, TEXT) \
+      NONE(netmask, TEXT) NONE(auth_method, TEXT) NONE(options, _text) NONE(error, TEXT)) \
+    V(pg_catalog, pg_ident_file_mappings, 12118, NO_ROWS, \
+      NONE(line_number, INT4) NONE(map_name, TEXT) NONE(sys_name, TEXT) NONE(pg_username, TEXT) NONE(error, TEXT)) \
+    V(pg_catalog, pg_shmem_allocations, 12134, NO_ROWS, \
+      NONE(name, TEXT) NONE(off, INT8) NONE(size, INT8) NONE(allocated_size, INT8)) \
     V(pg_catalog, pg_stat_progress_basebackup, 12317, NO_ROWS, \
       NONE(pid, INT4) NONE(phase, TEXT) NONE(backup_total, INT8) NONE(backup_streamed, INT8) \
       NONE(tablespaces_total, INT8) NONE(tablespaces_streamed, INT8)) \

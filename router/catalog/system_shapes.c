@@ -52,6 +52,10 @@ static const struct change changes_17[] = {
     ADD("pg_database", dathasloginevt, BOOL, "datallowconn", FALSE),
     RENAME("pg_database", daticulocale, datlocale),
     ADD("pg_database", daticurules, TEXT, "datlocale", NULL),
+    ADD("pg_hba_file_rules", rule_number, INT4, "", NULL),
+    ADD("pg_hba_file_rules", file_name, TEXT, "rule_number", NULL),
+    ADD("pg_ident_file_mappings", map_number, INT4, "", NULL),
+    ADD("pg_ident_file_mappings", file_name, TEXT, "map_number", NULL),
     ADD("pg_prepared_statements", result_types, REGTYPE_ARRAY, "parameter_types", NULL),
     ADD("pg_replication_slots", inactive_since, TIMESTAMPTZ, "two_phase", NULL),
     ADD("pg_replication_slots", conflicting, BOOL, "inactive_since", NULL),
@@ -110,16 +114,16 @@ static const struct change changes_18[] = {
     ADD("pg_replication_slots", two_phase_at, PG_LSN, "two_phase", NULL),
     ADD("pg_stat_all_tables", total_vacuum_time, FLOAT8, "autoanalyze_count", ZERO),
     ADD("pg_stat_all_tables", total_autovacuum_time, FLOAT8, "total_vacuum_time", ZERO),
-    ADD("pg_stat_all_tables", total_analyze_time, FLOAT8, "total_autovacuum_time", ZERO),
-    ADD("pg_stat_all_tables", total_autoanalyze_time, FLOAT8, "total_analyze_time", ZERO),
+    ADD("pg_stat_all_tables", total_analyze_time, FLOAT8, "total_autovacuum_time", NULL),
+    ADD("pg_stat_all_tables", total_autoanalyze_time, FLOAT8, "total_analyze_time", NULL),
     ADD("pg_stat_sys_tables", total_vacuum_time, FLOAT8, "autoanalyze_count", ZERO),
     ADD("pg_stat_sys_tables", total_autovacuum_time, FLOAT8, "total_vacuum_time", ZERO),
-    ADD("pg_stat_sys_tables", total_analyze_time, FLOAT8, "total_autovacuum_time", ZERO),
-    ADD("pg_stat_sys_tables", total_autoanalyze_time, FLOAT8, "total_analyze_time", ZERO),
+    ADD("pg_stat_sys_tables", total_analyze_time, FLOAT8, "total_autovacuum_time", NULL),
+    ADD("pg_stat_sys_tables", total_autoanalyze_time, FLOAT8, "total_analyze_time", NULL),
     ADD("pg_stat_user_tables", total_vacuum_time, FLOAT8, "autoanalyze_count", ZERO),
     ADD("pg_stat_user_tables", total_autovacuum_time, FLOAT8, "total_vacuum_time", ZERO),
-    ADD("pg_stat_user_tables", total_analyze_time, FLOAT8, "total_autovacuum_time", ZERO),
-    ADD("pg_stat_user_tables", total_autoanalyze_time, FLOAT8, "total_analyze_time", ZERO),
+    ADD("pg_stat_user_tables", total_analyze_time, FLOAT8, "total_autovacuum_time", NULL),
+    ADD("pg_stat_user_tables", total_autoanalyze_time, FLOAT8, "total_analyze_time", NULL),
     ADD("pg_stat_checkpointer", num_done, INT8, "num_requested", ZERO),
     ADD("pg_stat_checkpointer", slru_written, INT8, "buffers_written", ZERO),
     ADD("pg_stat_database", parallel_workers_to_launch, INT8, "sessions_killed", ZERO),
@@ -169,18 +173,15 @@ static const struct step {
       NONE(writeback_time, FLOAT8) NONE(extends, INT8) NONE(extend_time, FLOAT8) \
       NONE(op_bytes, INT8) NONE(hits, INT8) NONE(evictions, INT8) NONE(reuses, INT8) \
       NONE(fsyncs, INT8) NONE(fsync_time, FLOAT8) NONE(stats_reset, TIMESTAMPTZ)) \
-    V(pg_wait_events, 12351, 17, \
-      "(VALUES ('Client', 'ClientRead', 'Waiting for the client to send a statement'), " \
-      "('Lock', 'advisory', 'Waiting for an advisory lock'), " \
-      "('Timeout', 'PgSleep', 'Waiting in pg_sleep() or its like'), " \
-      "('Lock', 'relation', 'Waiting for a table lock'), " \
-      "('Lock', 'transactionid', 'Waiting for a transaction that has locked a row')) e", \
-      X(type, TEXT, "column1") X(name, TEXT, "column2") X(description, TEXT, "column3")) \
+    V(pg_wait_events, 12351, 17, "pg_catalog.pg_get_wait_events()", \
+      X(type, TEXT, "type") X(name, TEXT, "name") X(description, TEXT, "description")) \
     V(pg_aios, 12355, 18, "(SELECT) one WHERE false", \
       NONE(pid, INT4) NONE(io_id, INT4) NONE(io_generation, INT8) NONE(state, TEXT) \
       NONE(operation, TEXT) NONE(off, INT8) NONE(length, INT8) NONE(target, TEXT) \
       NONE(handle_data_len, INT2) NONE(raw_result, INT4) NONE(result, TEXT) NONE(target_desc, TEXT) \
-      NONE(f_sync, BOOL) NONE(f_localmem, BOOL) NONE(f_buffered, BOOL))
+      NONE(f_sync, BOOL) NONE(f_localmem, BOOL) NONE(f_buffered, BOOL)) \
+    V(pg_shmem_allocations_numa, 12363, 18, "(SELECT) one WHERE false", \
+      NONE(name, TEXT) NONE(numa_node, INT4) NONE(size, INT8))
 
 #define COLUMNS(name, oid, version, from, columns) static const struct system_column name##_columns[] = {columns};
 NEW_VIEWS(COLUMNS)
@@ -195,7 +196,7 @@ static const struct system_table new_views[] = {NEW_VIEWS(VIEW)};
 
 enum {
     NEW_VIEW_COUNT = sizeof(new_views) / sizeof(*new_views),
-    SHAPES_MAX = 56,
+    SHAPES_MAX = 60,
     SHAPE_COLUMNS_MAX = 56,
 };
 

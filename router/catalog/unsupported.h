@@ -31,8 +31,7 @@
     U("pg_backup_start pg_backup_stop pg_create_restore_point", \
       "archive_cleanup_command archive_library recovery_* restore_command", "", \
       "Use BACKUP and RESTORE, which can restore to a point in time.") \
-    U("pg_switch_wal pg_split_walfile_name pg_*wal_summar* pg_get_wal_resource_managers pg_stat_get_wal " \
-      "pg_ls_summariesdir pg_stat_get_backend_wal", \
+    U("pg_switch_wal pg_split_walfile_name pg_wal_summary_contents pg_get_wal_resource_managers pg_stat_get_wal", \
       "wal_consistency_checking wal_decode_buffer_size wal_init_zero wal_recycle wal_summary_keep_time", "", \
       "Each shard has a Raft log, and there are no WAL files. " \
       "The metrics of a node describe its log and its checkpoints.") \
@@ -44,37 +43,34 @@
       "allow_in_place_tablespaces autovacuum_vacuum_max_threshold autovacuum_worker_slots file_copy_method " \
       "data_sync_retry file_extend_method ignore_* zero_damaged_pages", "", \
       "Rows and index entries are stored in a key-value store, which has no pages, no TOAST and no vacuum.") \
-    U("pg_ls_dir pg_ls_logdir pg_read_file pg_read_binary_file pg_stat_file pg_rotate_logfile", "", "", \
+    U("pg_ls_logdir pg_read_file pg_read_binary_file pg_rotate_logfile", "", "", \
       "SQL cannot read the files of a node. The console shows its log.") \
-    U("pg_config pg_hba_file_rules pg_ident_file_mappings pg_show_all_file_settings", \
+    U("pg_config", \
       "authentication_timeout config_file external_pid_file hba_file ident_file " \
       "oauth_validator_libraries ssl_c* ssl_dh_params_file ssl_ecdh_curve ssl_groups ssl_key_file ssl_p* " \
       "ssl_tls13_ciphers unix_socket_group unix_socket_permissions", \
-      "pg_config pg_file_settings pg_hba_file_rules pg_ident_file_mappings", \
+      "pg_config", \
       "A node is configured by sherd.yaml, which also has the rules for logins and the folder of certificates.") \
     U("", "bonjour* gss_accept_delegation krb_*", "", "Bonjour, GSSAPI and Kerberos are not supported.") \
     U("", "event_source log_destination log_file* log_line_prefix " \
       "log_lock_failures log_rotation_* log_startup_progress_interval log_truncate_on_rotation syslog_*", "", \
       "The log of a node is configured by logger.yaml, and logins are recorded in the audit log.") \
-    U("pg_get_shmem_allocations* pg_numa_available pg_*_backend_memory_contexts pg_stat_reset_slru", \
+    U("pg_*_backend_memory_contexts pg_stat_reset_slru", \
       "commit_timestamp_buffers dynamic_shared_memory_type huge_page_size huge_pages_status max_files_per_process max_notify_queue_pages " \
       "min_dynamic_shared_memory multixact_*_buffers notify_buffers remove_temp_files_after_crash restart_after_crash " \
       "num_os_semaphores send_abort_* serializable_buffers shared_memory_* *transaction_buffers", \
-      "pg_backend_memory_contexts pg_shmem_allocations*", \
+      "pg_backend_memory_contexts", \
       "A node is one process without shared memory. The view sherd_session_memory shows what its sessions use.") \
-    U("pg_get_aios", "io_max_* io_method io_workers", "", \
+    U("", "io_max_* io_method io_workers", "", \
       "A node reads its files with threads of its own, and has no asynchronous I/O to show or to configure.") \
-    U("pg_get_loaded_modules", \
+    U("", \
       "dynamic_library_path extension_control_path jit_*_support jit_dump_bitcode jit_provider " \
       "output_plugin_libraries", "", \
       "A node loads no libraries and compiles no queries. pg_available_extensions lists what is built in.") \
-    U("pg_stat_get_activity pg_stat_get_backend_subxact " \
-      "pg_stat_get_checkpointer_* pg_stat_get_db_conflict_logicalslot pg_stat_get_io pg_get_wait_events " \
+    U("pg_stat_get_activity pg_stat_get_io pg_get_aios pg_get_shmem_allocations* pg_hba_file_rules pg_ident_file_mappings " \
       "pg_prepared_statement pg_prepared_xact pg_timezone_abbrevs_*", "", "", \
       "Read the system view that PostgreSQL builds on this function, such as pg_stat_activity.") \
-    U("pg_stat_get_lastscan pg_stat_get_*tuples_newpage_updated " \
-      "pg_stat_get_backend_io pg_stat_get_db_parallel_workers_* pg_stat_get_total_*_time pg_stat_reset_backend_stats " \
-      "pg_stat_have_stats pg_stat_reset_shared pg_stat_reset_single_function_counters", "", "", \
+    U("pg_stat_reset_backend_stats pg_stat_have_stats pg_stat_reset_shared pg_stat_reset_single_function_counters", "", "", \
       "These figures are not collected. See pg_stat_statements and the metrics of the nodes.") \
     U("pg_mcv_list_items", "", "", \
       "The view pg_stats_ext shows the most common combinations.") \

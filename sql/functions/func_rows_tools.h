@@ -12,7 +12,6 @@
 #include "funcs.h"
 
 /* clang-format off */
-#define FUNC_ID_GET_ACL 6385 /* of PostgreSQL 18 */
 #define ACL_IN(class, catalog, column) " WHEN " class " THEN (SELECT " column " FROM pg_catalog." catalog " WHERE oid = $2)"
 #define TABLE_COUNTER(column) "SELECT " column " FROM pg_catalog.pg_stat_all_tables WHERE relid = $1"
 #define OF_TABLE(Q, id, name, type, column) \
@@ -33,6 +32,18 @@
 #define NOT_COLLECTED(Q, id, name, volatility, type) \
     Q(id, "pg_stat_get_" name, SCALAR, volatility, T(type), ARGS(T(OID)), "SELECT NULL::" #type)
 #define NO_FILES "SELECT * FROM pg_catalog.pg_ls_waldir()"
+/* SQL sees no file of a node. The only folders are those whose own functions list them as empty. */
+#define FILE_STATUS(missing_ok) \
+    "SELECT NULL::int8 AS size, NULL::timestamptz AS access, NULL::timestamptz AS modification, " \
+    "NULL::timestamptz AS change, NULL::timestamptz AS creation, NULL::bool AS isdir " \
+    "WHERE pg_catalog.sherd_missing_file('stat file', $1, " missing_ok ")"
+#define FOLDER_ENTRIES(missing_ok) \
+    "SELECT NULL::text WHERE pg_catalog.sherd_missing_file('open directory', $1, " missing_ok " OR " \
+    "pg_catalog.rtrim($1, '/') IN (VALUES ('pg_wal'), ('pg_wal/archive_status') " \
+    "UNION ALL SELECT 'pg_replslot/' || slot_name FROM pg_catalog.pg_replication_slots))"
+/* A count of what never happens here. */
+#define NEVER(Q, id, name, type, ...) \
+    Q(id, "pg_stat_get_" name, SCALAR, STABLE, T(type), ARGS(__VA_ARGS__), "SELECT 0::" #type)
 /* The name and the offset that a position would have in a WAL of timeline 1 with segments of 16 MB. Before
  * version 17, the first position of a segment is counted to the segment before it. */
 #define WAL_FILE(more_columns) \
@@ -160,6 +171,11 @@
     Q(6270, "pg_ls_logicalsnapdir", SET, VOLATILE, T(RECORD), ARGS(), NO_FILES) \
     Q(6271, "pg_ls_logicalmapdir", SET, VOLATILE, T(RECORD), ARGS(), NO_FILES) \
     Q(6272, "pg_ls_replslotdir", SET, VOLATILE, T(RECORD), ARGS(T(TEXT)), NO_FILES) \
+    Q(2623, "pg_stat_file", SCALAR, VOLATILE, T(RECORD), ARGS(T(TEXT)), FILE_STATUS("false")) \
+    Q(3307, "pg_stat_file", SCALAR, VOLATILE, T(RECORD), ARGS(T(TEXT), T(BOOL)), FILE_STATUS("$2")) \
+    Q(2625, "pg_ls_dir", SET, VOLATILE, T(TEXT), ARGS(T(TEXT)), FOLDER_ENTRIES("false")) \
+    Q(3297, "pg_ls_dir", SET, VOLATILE, T(TEXT), ARGS(T(TEXT), T(BOOL), T(BOOL)), FOLDER_ENTRIES("$2")) \
+    Q(3329, "pg_show_all_file_settings", SET, VOLATILE, T(RECORD), ARGS(), "TABLE pg_catalog.pg_file_settings") \
     Q(2306, "pg_stat_get_slru", SET, STABLE, T(RECORD), ARGS(), "TABLE pg_catalog.pg_stat_slru") \
     Q(6248, "pg_stat_get_recovery_prefetch", SET, VOLATILE, T(RECORD), ARGS(), "TABLE pg_catalog.pg_stat_recovery_prefetch") \
     Q(3317, "pg_stat_get_wal_receiver", SCALAR, STABLE, T(RECORD), ARGS(), "TABLE pg_catalog.pg_stat_wal_receiver") \
@@ -201,16 +217,67 @@
       "SELECT collversion FROM pg_catalog.pg_collation WHERE oid = $1") \
     Q(6249, "pg_database_collation_actual_version", SCALAR, VOLATILE, T(TEXT), ARGS(T(OID)), \
       "SELECT datcollversion FROM pg_catalog.pg_database WHERE oid = $1") \
-    Q(FUNC_ID_GET_ACL, "pg_get_acl", SCALAR, STABLE, T(ACLITEM_ARRAY), ARGS(T(OID), T(OID), T(INT4)), \
-      "SELECT CASE WHEN $1 = 1259 AND $3 <> 0 THEN (SELECT attacl FROM pg_catalog.pg_attribute WHERE attrelid = $2 AND attnum = $3) " \
-      "ELSE CASE $1" ACL_IN("1259", "pg_class", "relacl") ACL_IN("1247", "pg_type", "typacl") ACL_IN("1255", "pg_proc", "proacl") \
-      ACL_IN("2615", "pg_namespace", "nspacl") ACL_IN("1262", "pg_database", "datacl") ACL_IN("2612", "pg_language", "lanacl") \
-      ACL_IN("1213", "pg_tablespace", "spcacl") ACL_IN("2613", "pg_largeobject_metadata", "lomacl") " END END") \
     Q(710, "getpgusername", SCALAR, STABLE, T(NAME), ARGS(), "SELECT current_user") \
     Q(1813, "convert", SCALAR, STABLE, T(BYTEA), ARGS(T(BYTEA), T(NAME), T(NAME)), \
       "SELECT pg_catalog.convert_to(pg_catalog.convert_from($1, $2), $3)") \
     Q(1713, "length", SCALAR, STABLE, T(INT4), ARGS(T(BYTEA), T(NAME)), \
       "SELECT pg_catalog.length(pg_catalog.convert_from($1, $2))")
+
+/* Those that PostgreSQL 16 and 17 have added. A session of any version can call them, so their queries too read
+ * only what 15 has. */
+#define FUNC_QUERIES_17(Q) \
+    NOT_COLLECTED(Q, 6310, "lastscan", STABLE, TIMESTAMPTZ) \
+    NOT_COLLECTED(Q, 6218, "xact_tuples_newpage_updated", VOLATILE, INT8) \
+    NEVER(Q, 6217, "tuples_newpage_updated", INT8, T(OID)) \
+    NEVER(Q, 6309, "db_conflict_logicalslot", INT8, T(OID)) \
+    NEVER(Q, 2769, "checkpointer_num_timed", INT8) \
+    NEVER(Q, 2770, "checkpointer_num_requested", INT8) \
+    NEVER(Q, 6327, "checkpointer_restartpoints_timed", INT8) \
+    NEVER(Q, 6328, "checkpointer_restartpoints_requested", INT8) \
+    NEVER(Q, 6329, "checkpointer_restartpoints_performed", INT8) \
+    NEVER(Q, 2771, "checkpointer_buffers_written", INT8) \
+    NEVER(Q, 3160, "checkpointer_write_time", FLOAT8) \
+    NEVER(Q, 3161, "checkpointer_sync_time", FLOAT8) \
+    OF_WRITER(Q, 6314, "checkpointer_stat_reset_time", TIMESTAMPTZ, "stats_reset") \
+    Q(6107, "pg_stat_get_backend_subxact", SCALAR, STABLE, T(RECORD), ARGS(T(INT4)), \
+      "SELECT NULL::int4 AS subxact_count, NULL::bool AS subxact_overflowed") \
+    Q(6318, "pg_get_wait_events", SET, VOLATILE, T(RECORD), ARGS(), \
+      "SELECT * FROM (VALUES ('Client', 'ClientRead', 'Waiting for the client to send a statement'), " \
+      "('Lock', 'advisory', 'Waiting for an advisory lock'), " \
+      "('Timeout', 'PgSleep', 'Waiting in pg_sleep() or its like'), " \
+      "('Lock', 'relation', 'Waiting for a table lock'), " \
+      "('Lock', 'transactionid', 'Waiting for a transaction that has locked a row')) e (type, name, description)") \
+    Q(6321, "pg_available_wal_summaries", SET, VOLATILE, T(RECORD), ARGS(), \
+      "SELECT NULL::int8 AS tli, NULL::pg_lsn AS start_lsn, NULL::pg_lsn AS end_lsn WHERE false") \
+    Q(6323, "pg_get_wal_summarizer_state", SCALAR, VOLATILE, T(RECORD), ARGS(), \
+      "SELECT 0::int8 AS summarized_tli, '0/0'::pg_lsn AS summarized_lsn, '0/0'::pg_lsn AS pending_lsn, " \
+      "NULL::int4 AS summarizer_pid")
+
+#define FUNC_QUERIES_18(Q) \
+    Q(6385, "pg_get_acl", SCALAR, STABLE, T(ACLITEM_ARRAY), ARGS(T(OID), T(OID), T(INT4)), \
+      "SELECT CASE WHEN $1 = 1259 AND $3 <> 0 THEN (SELECT attacl FROM pg_catalog.pg_attribute WHERE attrelid = $2 AND attnum = $3) " \
+      "ELSE CASE $1" ACL_IN("1259", "pg_class", "relacl") ACL_IN("1247", "pg_type", "typacl") ACL_IN("1255", "pg_proc", "proacl") \
+      ACL_IN("2615", "pg_namespace", "nspacl") ACL_IN("1262", "pg_database", "datacl") ACL_IN("2612", "pg_language", "lanacl") \
+      ACL_IN("1213", "pg_tablespace", "spcacl") ACL_IN("2613", "pg_largeobject_metadata", "lomacl") " END END") \
+    NEVER(Q, 6358, "total_vacuum_time", FLOAT8, T(OID)) \
+    NEVER(Q, 6359, "total_autovacuum_time", FLOAT8, T(OID)) \
+    NOT_COLLECTED(Q, 6360, "total_analyze_time", STABLE, FLOAT8) \
+    NOT_COLLECTED(Q, 6361, "total_autoanalyze_time", STABLE, FLOAT8) \
+    NEVER(Q, 6355, "db_parallel_workers_to_launch", INT8, T(OID)) \
+    NEVER(Q, 6356, "db_parallel_workers_launched", INT8, T(OID)) \
+    NEVER(Q, 6377, "checkpointer_num_performed", INT8) \
+    NEVER(Q, 6366, "checkpointer_slru_written", INT8) \
+    Q(6313, "pg_stat_get_backend_wal", SCALAR, VOLATILE, T(RECORD), ARGS(T(INT4)), \
+      "SELECT wal_records, wal_fpi, wal_bytes, wal_buffers_full, stats_reset FROM pg_catalog.pg_stat_wal") \
+    Q(6386, "pg_stat_get_backend_io", SET, VOLATILE, T(RECORD), ARGS(T(INT4)), \
+      "SELECT t AS backend_type, t AS object, t AS context, n AS reads, b AS read_bytes, f AS read_time, n AS writes, " \
+      "b AS write_bytes, f AS write_time, n AS writebacks, f AS writeback_time, n AS extends, b AS extend_bytes, " \
+      "f AS extend_time, n AS hits, n AS evictions, n AS reuses, n AS fsyncs, f AS fsync_time, " \
+      "NULL::timestamptz AS stats_reset FROM (SELECT ''::text, 0::int8, 0::numeric, 0::float8) v (t, n, b, f) WHERE false") \
+    Q(6400, "pg_ls_summariesdir", SET, VOLATILE, T(RECORD), ARGS(), NO_FILES) \
+    Q(6353, "pg_get_loaded_modules", SET, VOLATILE, T(RECORD), ARGS(), \
+      "SELECT NULL::text AS module_name, NULL::text AS version, NULL::text AS file_name WHERE false") \
+    Q(4099, "pg_numa_available", SCALAR, STABLE, T(BOOL), ARGS(), "SELECT false")
 
 /* The queries of functions that have their rows in other files. */
 #define FUNC_QUERIES_BY_ID(Q) \
@@ -255,6 +322,7 @@
     F(13321, "sherd_remove_extension", NULL, SCALAR, VOLATILE, LATE | NS | STRICT, 0, T(BOOL), ARGS(T(TEXT)), fn_none) \
     F(13322, "sherd_extension_path", NULL, SCALAR, STABLE, LATE | NS | STRICT, 0, T(TEXT), ARGS(T(NAME), T(TEXT), T(TEXT)), fn_none) \
     F(13323, "sherd_system_identifier", NULL, SCALAR, STABLE, LATE | NS, 0, T(INT8), ARGS(), fn_none) \
+    F(13324, "sherd_missing_file", NULL, SCALAR, VOLATILE, LATE | REPEATABLE | STRICT, 0, T(BOOL), ARGS(T(TEXT), T(TEXT), T(BOOL)), fn_missing_file) \
     F(69, "cideq", "=", SCALAR, IMMUTABLE, LATE | STRICT, 0, T(BOOL), ARGS(T(CID), T(CID)), cmp_i_eq) \
     F(13108, "XMIN", NULL, SCALAR, IMMUTABLE, LATE | STRICT, 0, T(XID), ARGS(T(RECORD)), fn_catalog_row_version)
 /* clang-format on */

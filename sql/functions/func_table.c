@@ -59,17 +59,23 @@ enum { LATE = FUNC_SINCE_LATE << 16 };
      .ndefaults = (defs_),                                                                         \
      args_,                                                                                        \
      .scalar = (impl_)},
-#define QUERY_ROW(id_, name_, class_, vol_, res_, args_, query_)                                   \
+#define QUERY_ROW_SINCE(since_, id_, name_, class_, vol_, res_, ...)                               \
     {.id = (id_),                                                                                  \
      .name = (name_),                                                                              \
      .class = FUNC_##class_,                                                                       \
      .volatility = FUNC_##vol_,                                                                    \
      .is_strict = true,                                                                            \
      .needs_session = true,                                                                        \
-     .since = (id_) == FUNC_ID_GET_ACL ? 18 : FUNC_SINCE_LATE,                                     \
+     .since = (since_),                                                                            \
      .result = (res_),                                                                             \
-     args_,                                                                                        \
+     __VA_ARGS__,                                                                                  \
      .scalar = fn_none},
+#define QUERY_ROW(id_, name_, class_, vol_, res_, args_, query_)                                   \
+    QUERY_ROW_SINCE(FUNC_SINCE_LATE, id_, name_, class_, vol_, res_, args_)
+#define QUERY_ROW_17(id_, name_, class_, vol_, res_, args_, query_)                                \
+    QUERY_ROW_SINCE(17, id_, name_, class_, vol_, res_, args_)
+#define QUERY_ROW_18(id_, name_, class_, vol_, res_, args_, query_)                                \
+    QUERY_ROW_SINCE(18, id_, name_, class_, vol_, res_, args_)
 #define AGG_HEAD(id_, name_, res_)                                                                 \
     .id = (id_), .name = (name_), .class = FUNC_AGGREGATE, .volatility = FUNC_IMMUTABLE,           \
     .result = (res_)
@@ -117,6 +123,8 @@ static const struct func_def rows[] = {
     FUNC_ROWS_TOOLS(FUNC_ROW)
     FUNC_ROWS_SUPPORT(FUNC_ROW)
     FUNC_QUERIES(QUERY_ROW)
+    FUNC_QUERIES_17(QUERY_ROW_17)
+    FUNC_QUERIES_18(QUERY_ROW_18)
     FUNC_ROWS_XML_QUERY(FUNC_ROW)
     FUNC_ROWS_XML_AGG(AGG_ROW_SINCE)
     FUNC_ROWS_CAST(FUNC_ROW)

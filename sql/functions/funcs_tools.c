@@ -11,7 +11,11 @@ const char *func_query(const struct func_def *f)
     case id:                                                                                       \
         return query;
 #define QUERY(id, name, class, volatility, result, args, query) QUERY_BY_ID(id, query)
-        FUNC_QUERIES(QUERY) /* NOLINT(bugprone-branch-clone) */
+        /* NOLINTBEGIN(bugprone-branch-clone) */
+        FUNC_QUERIES(QUERY)
+        FUNC_QUERIES_17(QUERY)
+        FUNC_QUERIES_18(QUERY)
+        /* NOLINTEND(bugprone-branch-clone) */
         FUNC_QUERIES_BY_ID(QUERY_BY_ID)
     default:
         return NULL;
@@ -23,6 +27,20 @@ FUNC(fn_nothing)
 {
     *out = DATUM_NULL;
     return NULL;
+}
+
+/* (action, path, missing_ok): false, or PostgreSQL's error. It does not look at the file system. */
+FUNC(fn_missing_file)
+{
+    *out = datum_bool(false);
+    if (args[2].i != 0) {
+        return NULL;
+    }
+    return status_hint(status_sql(NOT_FOUND, "58P01",
+                                  "could not %.*s \"%.*s\": No such file or directory",
+                                  (int)args[0].len, (const char *)args[0].p, (int)args[1].len,
+                                  (const char *)args[1].p),
+                       "SQL cannot see the files of a node.");
 }
 
 FUNC(fn_foreign_privilege)

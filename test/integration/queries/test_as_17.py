@@ -154,7 +154,7 @@ def shapes_are_those_of_postgres(c):
             expect_as_postgres(new(ours, before, major, name),
                                [column.replace("anyarray", "text") for column in new(theirs, before, major, name)], name)
         added = {name for name in theirs[major][0].keys() - theirs[before][0].keys()
-                 if not name.endswith("_index") and "toast" not in name and "shmem" not in name}
+                 if not name.endswith("_index") and "toast" not in name}
         expect_as_postgres(ours[major][0].keys() - ours[before][0].keys(), added, "new relations")
         expect_as_postgres(ours[major][1], theirs[major][1], "keywords")
         expect_as_postgres(ours[before][2] - ours[major][2], (theirs[before][2] - theirs[major][2]) & ours[before][2], "dropped settings")
