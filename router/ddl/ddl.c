@@ -440,35 +440,6 @@ const char *qualified(struct ddl *d, uint32_t schema, const char *name)
     return arena_printf(d->a, "%s.%s", quoted(d, s != NULL ? s->name : "public"), quoted(d, name));
 }
 
-char *choose_name(struct ddl *d, uint32_t schema, const char *table, const char *column,
-                  const char *label)
-{
-    for (int n = 0;; n++) {
-        char suffix[16] = "";
-        if (n > 0) {
-            snprintf(suffix, sizeof(suffix), "%d", n);
-        }
-        /* Names are at most 63 bytes: the longer of the two parts is cut, as PostgreSQL does. */
-        size_t tl = strlen(table), cl = column != NULL ? strlen(column) : 0;
-        size_t fixed = strlen(label) + 1 + strlen(suffix) + (column != NULL ? 1 : 0);
-        while (tl + cl + fixed > 63) {
-            if (tl > cl) {
-                tl--;
-            } else {
-                cl--;
-            }
-        }
-        char *name = column != NULL
-                         ? arena_printf(d->a, "%.*s_%.*s_%s%s", (int)tl, table, (int)cl, column,
-                                        label, suffix)
-                         : arena_printf(d->a, "%.*s_%s%s", (int)tl, table, label, suffix);
-        if (!relation_exists(d, schema, name) &&
-            !is_taken_in_change(d, key_rel_name(d, d->x->env.database_id, schema, name))) {
-            return name;
-        }
-    }
-}
-
 struct status *resolve_type(struct ddl *d, const PgQuery__TypeName *t, type_oid *out_type,
                             int32_t *out_typmod)
 {

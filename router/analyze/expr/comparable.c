@@ -4,17 +4,17 @@
 #include "analyze/refusal.h"
 
 // NOLINTNEXTLINE(misc-no-recursion): a type cannot contain itself
-static bool has_order(const struct catalog *c, type_oid type)
+bool type_is_comparable(const struct catalog *c, type_oid type, bool is_sorted)
 {
     type_oid element = type_element(type) != 0 ? type_element(type) : type;
     const Sherd__V1__TypeDesc *row =
         c != NULL && type_is_row(element) ? catalog_type_by_id(c, type_user_id(element)) : NULL;
     for (size_t i = 0; row != NULL && i < row->n_fields; i++) {
-        if (!row->fields[i]->dropped && !has_order(c, row->fields[i]->type)) {
+        if (!row->fields[i]->dropped && !type_is_comparable(c, row->fields[i]->type, is_sorted)) {
             return false;
         }
     }
-    return type_has_order(type);
+    return type_has_order(type) && !(is_sorted && element == TYPE_CID);
 }
 
 /* Whether PostgreSQL can hash a type that has an order. */
@@ -62,7 +62,7 @@ static struct status *check_recursion(const struct plan_env *env, type_oid type)
 struct status *comparable_check(const struct plan_env *env, struct arena *a, type_oid type,
                                 bool is_sorted)
 {
-    if (has_order(env->catalog, type) || is_only_inspected(env)) {
+    if (type_is_comparable(env->catalog, type, is_sorted) || is_only_inspected(env)) {
         return NULL;
     }
     struct status *st =

@@ -20,6 +20,7 @@
 #include "catalog/catalog_names.h"
 #include "catalog/collation.h"
 #include "collate.h"
+#include "comparable.h"
 #include "comparison.h"
 #include "extension_call.h"
 #include "literal_values.h"
@@ -870,7 +871,7 @@ static struct status *node_variadic(struct analyzer *z, struct scope *sc, enum e
     }
     type_oid common, mark = ctid_meet(z, (int)n, args);
     TRY(coerce_common(z, (int)n, args, what, &common));
-    if (kind == EXPR_GREATEST && !type_has_order(common)) {
+    if (kind == EXPR_GREATEST && !type_is_comparable(NULL, common, true)) {
         return status_sql(INVALID, "42883", "could not identify a comparison function for type %s",
                           type_text(z, common, -1));
     }

@@ -20,6 +20,7 @@
  * (IndexDesc.usable_from).
  */
 #include "ddl/ddl.h"
+#include "ddl/generated_names.h"
 #include "ddl/rows.h"
 #include "ddl/table/constraints.h"
 #include "ddl/table/temporary.h"
@@ -445,11 +446,11 @@ struct status *ddl_create_index(struct ddl *d, const PgQuery__IndexStmt *s)
     ix->name =
         s->idxname != NULL && s->idxname[0] != '\0'
             ? arena_strdup(d->a, s->idxname)
-            : choose_name(d, t->schema_id, t->name, s->primary ? NULL : index_names(d, next, ix),
-                          s->primary         ? "pkey"
-                          : !s->isconstraint ? "idx"
-                          : s->unique        ? "key"
-                                             : "excl");
+            : choose_index_name(d, t, ix, s->primary ? NULL : index_names(d, next, ix),
+                                s->primary         ? "pkey"
+                                : !s->isconstraint ? "idx"
+                                : s->unique        ? "key"
+                                                   : "excl");
     TRY(virtual_check_index(d, next, ix));
     TRY(index_verify_equality(d->catalog, next, ix));
     TRY(index_set_order(d, next, ix));

@@ -4,6 +4,7 @@
  */
 #include "index_method.h"
 
+#include "analyze/expr/comparable.h"
 #include "catalog/names.h"
 #include "catalog/opclass.h"
 #include "ddl/extension.h"
@@ -42,7 +43,7 @@ static const char *stem_of(type_oid type)
 
 static bool has_order_class(struct ddl *d, const char *method, const Sherd__V1__ColumnDesc *c)
 {
-    if (status_consume(check_key_type(c))) {
+    if (!type_is_comparable(NULL, c->type, strcmp(method, "hash") != 0)) {
         return false;
     }
     if (strcmp(method, "btree") == 0 || strcmp(method, "hash") == 0) {

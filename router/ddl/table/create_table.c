@@ -4,6 +4,7 @@
 #include "ddl/access/handles.h"
 #include "ddl/access/permit.h"
 #include "ddl/ddl.h"
+#include "ddl/generated_names.h"
 #include "ddl/literals.h"
 #include "ddl/package/members.h"
 #include "ddl/type/collations.h"
@@ -16,10 +17,10 @@
 #include "ddl/type/type.h"
 #include "router_internal.h"
 
+#include "analyze/expr/comparable.h"
 #include "analyze/refused.h"
 #include "base/check.h"
 #include "catalog/covering.h"
-#include "catalog/mentions.h"
 #include "catalog/routine.h"
 #include "ddl/index/index_sharding.h"
 #include "ddl/partition/inherit.h"
@@ -45,7 +46,7 @@ static uint32_t first_index_id(const Sherd__V1__TableDesc *t)
 
 struct status *check_key_type(const Sherd__V1__ColumnDesc *c)
 {
-    if (type_has_order(c->type)) {
+    if (type_is_comparable(NULL, c->type, true)) {
         return NULL;
     }
     return status_hint(
@@ -99,10 +100,10 @@ static struct status *claim_index_name(struct ddl *d, const Sherd__V1__TableDesc
         }
         ix->name = arena_strdup(d->a, given);
     } else if (index_is_primary(ix)) {
-        ix->name = choose_name(d, t->schema_id, t->name, NULL, label);
+        ix->name = choose_index_name(d, t, ix, NULL, label);
     } else {
         char *names = index_names(d, t, ix);
-        ix->name = choose_name(d, t->schema_id, t->name, names, label);
+        ix->name = choose_index_name(d, t, ix, names, label);
     }
     uint32_t oid;
     TRY(allocate_in_schema(d, t->schema_id, TEMPORARY_PART, &oid));
@@ -258,58 +259,13 @@ static struct status *find_referenced_key(struct ddl *d, const Sherd__V1__TableD
     return NULL;
 }
 
-static bool has_constraint_named(const Sherd__V1__TableDesc *t, const char *name,
-                                 const Sherd__V1__ConstraintDesc *except)
-{
-    bool has = false;
-    for (size_t i = 0; i < t->n_constraints; i++) {
-        has |= t->constraints[i] != except && strcmp(t->constraints[i]->name, name) == 0;
-    }
-    for (size_t i = 0; i < t->n_indexes; i++) {
-        has |= t->indexes[i]->constraint && strcmp(t->indexes[i]->name, name) == 0;
-    }
-    return has;
-}
-
 static struct status *constraint_name_free(const Sherd__V1__TableDesc *t,
                                            const Sherd__V1__ConstraintDesc *k)
 {
-    return has_constraint_named(t, k->name, k)
+    return table_has_constraint(t, k->name, k)
                ? status_sql(ALREADY_EXISTS, "42710",
                             "constraint \"%s\" for relation \"%s\" already exists", k->name, t->name)
                : NULL;
-}
-
-/* Whether t or another table of its schema has a constraint of this name. */
-static bool is_taken_in_schema(struct ddl *d, const Sherd__V1__TableDesc *t, const char *name)
-{
-    bool is_taken = has_constraint_named(t, name, NULL);
-    struct mentioners all = objects_named(d->catalog, d->a, name);
-    for (int i = 0; i < all.n; i++) {
-        const Sherd__V1__TableDesc *other = hit_table(&all.v[i]);
-        is_taken |= other != NULL && other->id != t->id && other->schema_id == t->schema_id &&
-                    has_constraint_named(other, name, NULL);
-    }
-    return is_taken;
-}
-
-/* "t_a_b_fkey", with a number when there is one. */
-static char *constraint_name(struct ddl *d, const Sherd__V1__TableDesc *t, const char *columns,
-                             const char *label)
-{
-    for (int n = 0;; n++) {
-        const char *last = n > 0 ? arena_printf(d->a, "%s%d", label, n) : label;
-        size_t tl = strlen(t->name), cl = strlen(columns), fixed = strlen(last) + 1 + (cl > 0);
-        while (tl + cl + fixed > 63) {
-            *(tl > cl ? &tl : &cl) -= 1;
-        }
-        char *name = arena_printf(
-            d->a, "%.*s%s%.*s_%s", (int)type_text_prefix(slice_make(t->name, tl)), t->name,
-            cl > 0 ? "_" : "", (int)type_text_prefix(slice_make(columns, cl)), columns, last);
-        if (!is_taken_in_schema(d, t, name)) {
-            return name;
-        }
-    }
 }
 
 static uint32_t action_of(const char *action)
@@ -450,7 +406,7 @@ static struct status *foreign_key(struct ddl *d, Sherd__V1__TableDesc *t,
                           "number of referencing and referenced columns for foreign key disagree");
     }
     k.name = c->conname != NULL && c->conname[0] != '\0' ? c->conname
-                                                         : constraint_name(d, t, columns, "fkey");
+                                                         : choose_constraint_name(d, t, columns, "fkey");
     TRY(foreign_types_fit(d, t, ref, &k));
     TRY(set_columns(d, t, c, &k));
     if ((t->triggers_disabled || ref->triggers_disabled) && !constraint_has(c, MARK_NOT_ENFORCED)) {
@@ -572,7 +528,7 @@ static struct status *check_constraint(struct ddl *d, Sherd__V1__TableDesc *t,
     } else {
         const char *column = NULL;
         TRY(only_column(d, t, sql, &column));
-        k->name = constraint_name(d, t, column != NULL ? column : "", "check");
+        k->name = choose_constraint_name(d, t, column, "check");
     }
     return NULL;
 }

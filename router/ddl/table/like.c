@@ -1,6 +1,7 @@
 /* CREATE TABLE (LIKE ...): what the new table takes of another one. */
 #include "constraints.h"
 #include "ddl/ddl.h"
+#include "ddl/generated_names.h"
 
 #include "api/pb.h"
 #include "catalog/collation.h"
@@ -278,12 +279,12 @@ struct status *like_index(struct ddl *d, const Sherd__V1__TableDesc *old,
     }
     ix->included = partition_ordinals(d->a, src, t, from->n_included, from->included);
     index_set_covering(ix);
-    ix->name = choose_name(d, t->schema_id, t->name,
-                           is_primary ? NULL : index_names(d, t, index_as_declared(d->a, ix)),
-                           is_primary                      ? "pkey"
-                           : ix->exclude_method[0] != '\0' ? "excl"
-                           : ix->constraint                ? "key"
-                                                           : "idx");
+    ix->name = choose_index_name(d, t, ix,
+                                 is_primary ? NULL : index_names(d, t, index_as_declared(d->a, ix)),
+                                 is_primary                      ? "pkey"
+                                 : ix->exclude_method[0] != '\0' ? "excl"
+                                 : ix->constraint                ? "key"
+                                                                 : "idx");
 
     TRY(allocate_in_schema(d, t->schema_id, TEMPORARY_PART, out_oid));
     ix->oid = *out_oid;

@@ -12,6 +12,7 @@
 #include "catalog/names.h"
 #include "catalog/permitted.h"
 #include "collations.h"
+#include "ddl/generated_names.h"
 #include "ddl/literals.h"
 #include "ddl/table/alter.h"
 #include "router_internal.h"
@@ -31,15 +32,6 @@ static Sherd__V1__ConstraintDesc *find_check(const Sherd__V1__TypeDesc *t, const
     return NULL;
 }
 
-static char *check_name_for(struct ddl *d, const Sherd__V1__TypeDesc *t)
-{
-    char *name = arena_printf(d->a, "%.57s_check", t->name);
-    for (int n = 1; find_check(t, name) != NULL; n++) {
-        name = arena_printf(d->a, "%.50s_check%d", t->name, n);
-    }
-    return name;
-}
-
 /* Kept in order of their names: so they are judged. */
 static struct status *add_check(struct ddl *d, Sherd__V1__TypeDesc *t, const PgQuery__Constraint *c,
                                 uint32_t oid, Sherd__V1__ConstraintDesc **out)
@@ -53,7 +45,7 @@ static struct status *add_check(struct ddl *d, Sherd__V1__TypeDesc *t, const PgQ
     Sherd__V1__ConstraintDesc *k = ARENA_NEW(d->a, Sherd__V1__ConstraintDesc);
     sherd__v1__constraint_desc__init(k);
     k->oid = oid;
-    k->name = is_named ? arena_strdup(d->a, c->conname) : check_name_for(d, t);
+    k->name = is_named ? arena_strdup(d->a, c->conname) : choose_domain_check_name(d, t);
     k->kind = SHERD__V1__CONSTRAINT_KIND__CONSTRAINT_CHECK;
     k->validated = !c->skip_validation;
     TRY(expr_text(d, "", c->raw_expr, &k->check_sql));

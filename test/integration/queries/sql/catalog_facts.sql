@@ -66,9 +66,35 @@ DROP TABLE setting; DROP ROLE facts_user
 CREATE TABLE journal (id int PRIMARY KEY, command cid, commands cid[]); INSERT INTO journal VALUES (1, '7', '{1,4294967295}'), (2, '7', NULL)
 SELECT *, command = '7', command::text, pg_typeof(command) FROM journal ORDER BY id
 SELECT command, count(*) FROM journal GROUP BY command
+SELECT DISTINCT command FROM journal UNION SELECT '7'
+SELECT id FROM journal ORDER BY command
+SELECT id FROM journal ORDER BY commands
+SELECT id FROM journal ORDER BY journal
+SELECT array_agg(id ORDER BY command) FROM journal
+SELECT rank() OVER (ORDER BY command) FROM journal
+SELECT greatest(command, command) FROM journal
+SELECT command < command FROM journal
+SELECT max(command) FROM journal
+CREATE INDEX ON journal (command)
+CREATE INDEX ON journal USING brin (command)
+ALTER TABLE journal ADD UNIQUE (command)
+CREATE TABLE by_command (command cid PRIMARY KEY)
+CREATE INDEX ON journal USING hash (command)
+SELECT id FROM journal WHERE command = '7' ORDER BY id
 ALTER TABLE journal DROP command
+-- A generated name avoids the constraints of all tables and domains in the schema.
+CREATE SCHEMA named; CREATE DOMAIN named.d AS int CONSTRAINT t_a_check CHECK (VALUE > 0) CONSTRAINT t_a_fkey CHECK (VALUE > 1) CONSTRAINT t_b_key CHECK (VALUE > 2)
+CREATE TABLE named.other (n int CONSTRAINT t_pkey CHECK (n > 0) CONSTRAINT e_check CHECK (n > 1) CONSTRAINT t_b_idx CHECK (n > 2) CONSTRAINT u_pkey CHECK (n > 3) CONSTRAINT v_pkey CHECK (n > 4))
+CREATE TABLE named.t (a int PRIMARY KEY CHECK (a > 0) REFERENCES named.t, b int UNIQUE); CREATE INDEX ON named.t (b); CREATE DOMAIN named.e AS int CHECK (VALUE > 0) CHECK (VALUE > 1)
+CREATE TABLE named.u (LIKE named.t INCLUDING INDEXES); CREATE TABLE named.v (a int); ALTER TABLE named.v ADD PRIMARY KEY (a)
+CREATE TABLE named.w (a int PRIMARY KEY CONSTRAINT w_pkey CHECK (a > 0)); CREATE TABLE named.éééééééééééééééééééééééééééééé (éé serial UNIQUE PRIMARY KEY, ééé int UNIQUE)
+SELECT conname, conrelid::regclass::text, contypid::regtype::text FROM pg_constraint WHERE connamespace = 'named'::regnamespace AND contype <> 'n' ORDER BY conname COLLATE "C", 2, 3
+SELECT relname FROM pg_class WHERE relnamespace = 'named'::regnamespace ORDER BY relname COLLATE "C"
 -- One missing name would cost a monitor all figures of its query.
 SELECT system_identifier > 0, pg_conf_load_time() <= now(), (pg_control_checkpoint()).timeline_id, (pg_control_recovery()).end_of_backup_record_required, (pg_control_init()).bytes_per_wal_segment FROM pg_control_system()
+SELECT * FROM pg_stat_file('backup_label', true)
+SELECT count(*), (SELECT count(*) FROM pg_ls_dir('pg_wal/archive_status')) FROM pg_ls_dir('nowhere', true, false)
+SELECT * FROM pg_hba_file_rules, pg_ident_file_mappings, pg_file_settings, pg_show_all_file_settings(), pg_shmem_allocations WHERE false
 SELECT pg_walfile_name(lsn), o.* FROM unnest('{0/1,0/1000000,1/0,A1/FF000028}'::pg_lsn[]) lsn, pg_walfile_name_offset(lsn) o ORDER BY lsn
 SELECT name, vartype, unit FROM pg_settings WHERE name ~ '^(bgwriter_|checkpoint_|autovacuum_vacuum_(cost_limit|insert)|m.._wal_size|max_standby|max_locks|wal_(b|keep|writer|log)|full_page|segment_size)' ORDER BY 1
 SELECT pg_stat_get_function_calls(1), pg_stat_get_db_checksum_last_failure(1), pg_stat_get_buf_alloc() >= 0, (pg_stat_get_wal_receiver()).pid, (SELECT count(*) FROM pg_ls_logicalmapdir())
