@@ -142,7 +142,12 @@ static void class_row(struct row_maker *m, const struct class_row *r)
     put_oid(m, r->am);
     put_oid(m, strchr("vcpI", r->kind) != NULL ? 0 : r->oid); /* relfilenode */
     put_oid(m, 0);                                            /* reltablespace: the database's */
-    put_class_size(m, r->index != NULL ? r->indexed : r->options_of, r->index);
+    if (r->kind == 'r' && r->oid < OID_FIRST_OF_USERS) {
+        put_int(m, 0); /* A catalog stores no rows. Tools would compute bloat from -1 of them. */
+        put_float(m, 0);
+    } else {
+        put_class_size(m, r->index != NULL ? r->indexed : r->options_of, r->index);
+    }
     put_int(m, 0); /* relallvisible */
     put_oid(m, 0); /* reltoastrelid */
     put_bool(m, r->has_index);

@@ -679,13 +679,21 @@ static struct status *fn_relation_size(struct call *q)
     }
     struct slice fork = q->nargs > 1 ? datum_slice(&q->args[1]) : slice_str("main");
     bool is_logical = slice_eq(fork, slice_str("logical"));
-    if (r.table == NULL || r.index != NULL || table_is_view(r.table) ||
-        table_is_partitioned(r.table) || !(is_logical || slice_eq(fork, slice_str("main")))) {
-        *q->out =
-            datum_int(0); /* an index is counted with its table; the rest has no rows of its own */
-        return NULL;
+    bool wants_indexes = strcmp(q->fn->name, "pg_indexes_size") == 0;
+    if (r.table == NULL || table_is_view(r.table) || table_is_partitioned(r.table) ||
+        (r.index != NULL && wants_indexes) || !(is_logical || slice_eq(fork, slice_str("main")))) {
+        return fn_zero(q);
     }
-    return size_of(q, r.table->id, 0, is_logical);
+    if (r.index == NULL && (is_logical || strcmp(q->fn->name, "pg_total_relation_size") == 0)) {
+        return size_of(q, r.table->id, 0, is_logical);
+    }
+    struct stored_parts parts;
+    TRY(stored_parts(q->f, &q->x->env, r.table, r.index != NULL ? r.index->oid : 0, is_logical,
+                     &parts));
+    *q->out = datum_int(r.index != NULL ? parts.one_index
+                        : wants_indexes ? parts.indexes
+                                        : parts.rows);
+    return NULL;
 }
 
 static struct status *fn_database_size(struct call *q)
@@ -832,7 +840,7 @@ static const struct {
     {"pg_index_column_has_property", call_index_property},
     {"pg_index_has_property", call_index_property},
     {"pg_indexam_has_property", call_method_property},
-    {"pg_indexes_size", fn_zero},
+    {"pg_indexes_size", fn_relation_size},
     {"pg_is_in_recovery", fn_is_in_recovery},
     {"pg_is_wal_replay_paused", fn_false},
     {"pg_isolation_test_session_is_blocked", call_session_is_blocked},

@@ -10,6 +10,7 @@
 #include "router_internal.h"
 #include "schema/branches.h"
 #include "stats/live_size.h"
+#include "stats/stats.h"
 #include "system_internal.h"
 
 #include <math.h>
@@ -141,23 +142,42 @@ static double bytes_of(const struct table_size *t, bool is_logical)
     return is_logical ? t->logical : t->on_disk;
 }
 
-/* False if the shards do not answer soon, so that sizes can be listed during an outage. */
+/* Shards get little time to answer, so that sizes can be listed during an outage. */
+struct look {
+    uint64_t outer_deadline, limit;
+};
+
+/* False if no shard is to be asked now. Otherwise look_end() must follow. */
+static bool look_begin(struct fiber *f, struct router *r, struct look *out)
+{
+    uint64_t now = loop_clock_ns(r->loop), outer = fiber_deadline(f);
+    if (now < r->table_sizes->rest_ns) {
+        return false;
+    }
+    *out = (struct look){.outer_deadline = outer, .limit = now + ms_to_ns(LOOK_MS)};
+    fiber_set_deadline(f, outer != 0 && outer < out->limit ? outer : out->limit);
+    return true;
+}
+
+/* Takes the outcome of the calls, and tells whether they have succeeded. */
+static bool look_end(struct fiber *f, struct router *r, const struct look *l, struct status *st)
+{
+    bool has_failed = status_consume(st);
+    fiber_set_deadline(f, l->outer_deadline);
+    if (has_failed && loop_clock_ns(r->loop) >= l->limit) {
+        r->table_sizes->rest_ns = loop_clock_ns(r->loop) + ms_to_ns(REST_MS);
+    }
+    return !has_failed;
+}
+
 static bool is_known_empty(struct fiber *f, const struct plan_env *env, uint32_t table_id)
 {
     struct router *r = env->router;
     const Sherd__V1__TableDesc *t = catalog_table_by_id(env->catalog, table_id);
-    if (t == NULL || loop_clock_ns(r->loop) < r->table_sizes->rest_ns) {
-        return false;
-    }
+    struct look l;
     bool is_empty = false;
-    uint64_t outer = fiber_deadline(f), limit = loop_clock_ns(r->loop) + ms_to_ns(LOOK_MS);
-    fiber_set_deadline(f, outer != 0 && outer < limit ? outer : limit);
-    bool has_failed = status_consume(live_size_is_zero(f, r, t, &is_empty));
-    fiber_set_deadline(f, outer);
-    if (has_failed && loop_clock_ns(r->loop) >= limit) {
-        r->table_sizes->rest_ns = loop_clock_ns(r->loop) + ms_to_ns(REST_MS);
-    }
-    return is_empty;
+    return t != NULL && look_begin(f, r, &l) &&
+           look_end(f, r, &l, live_size_is_zero(f, r, t, &is_empty)) && is_empty;
 }
 
 struct status *stored_bytes(struct fiber *f, const struct plan_env *env, uint32_t table_id,
@@ -181,5 +201,90 @@ struct status *stored_bytes(struct fiber *f, const struct plan_env *env, uint32_
     }
     bool is_guess = one != NULL && (bytes == 0 || !one->has_own_shard);
     *out = is_guess && is_known_empty(f, env, table_id) ? EMPTY_BYTES : llround(bytes);
+    return fiber_check(f);
+}
+
+/* ---- the parts of a table ---- */
+
+/* Bytes of the formats in sql/codec.h. */
+enum { KEY_PREFIX_BYTES = 8, KEY_NUMBER_BYTES = 9, KEY_TEXT_OVERHEAD = 2, ROW_OVERHEAD = 7 };
+enum { VALUE_BYTES_GUESS = 32 };
+
+static double value_bytes(const struct table_stats *s, const Sherd__V1__ColumnDesc *c)
+{
+    const struct column_stats *known = table_stats_column(s, c->ordinal, c->type);
+    if (known != NULL) {
+        return (1.0 - known->stored->nulls) * known->stored->width;
+    }
+    int fixed = type_find(c->type)->len;
+    return fixed > 0 ? fixed : VALUE_BYTES_GUESS;
+}
+
+static double key_bytes(const struct table_stats *s, const Sherd__V1__TableDesc *t,
+                        const Sherd__V1__IndexDesc *ix)
+{
+    double bytes = 0;
+    for (size_t i = 0; i < ix->n_columns; i++) {
+        bytes += fmax(KEY_NUMBER_BYTES,
+                      value_bytes(s, t->columns[ix->columns[i]->ordinal]) + KEY_TEXT_OVERHEAD);
+    }
+    return bytes;
+}
+
+/* For an index with one entry for each row. The entries of the primary index are the rows' keys. */
+static double entry_bytes(const struct table_stats *s, const Sherd__V1__TableDesc *t,
+                          const Sherd__V1__IndexDesc *ix)
+{
+    double primary = key_bytes(s, t, t->indexes[0]);
+    double bytes = KEY_PREFIX_BYTES + primary;
+    if (ix == t->indexes[0]) {
+        return bytes;
+    }
+    bytes += KEY_PREFIX_BYTES + key_bytes(s, t, ix) + (ix->unique ? 0 : primary);
+    for (size_t i = 0; ix->is_covering && i < ix->n_columns + ix->n_included; i++) {
+        size_t n = ix->n_columns;
+        bytes += value_bytes(s, t->columns[i < n ? ix->columns[i]->ordinal : ix->included[i - n]]);
+    }
+    return bytes;
+}
+
+/* The index's bytes for each row of the table. Statistics do not tell how many entries a partial or
+ * inverted index has, so its shards are asked. */
+static double index_weight(struct fiber *f, struct router *r, struct stats_view v,
+                           const Sherd__V1__TableDesc *t, const Sherd__V1__IndexDesc *ix)
+{
+    struct look l;
+    uint64_t bytes = 0;
+    if ((ix->inverted || index_is_partial(ix)) && v.stats != NULL && v.rows >= 1 &&
+        look_begin(f, r, &l) && look_end(f, r, &l, live_size_of_index(f, r, t, ix, &bytes))) {
+        return (double)bytes / v.rows;
+    }
+    return entry_bytes(v.stats, t, ix);
+}
+
+struct status *stored_parts(struct fiber *f, const struct plan_env *env,
+                            const Sherd__V1__TableDesc *t, uint32_t index_oid, bool is_logical,
+                            struct stored_parts *out)
+{
+    SCOPED_ARENA(a);
+    *out = (struct stored_parts){};
+    int64_t total = 0;
+    TRY(stored_bytes(f, env, t->id, 0, is_logical, &total));
+    struct stats_view v = stats_of(env->router, t, a);
+    double *weights = ARENA_ARRAY(a, double, t->n_indexes + 1);
+    double sum = ROW_OVERHEAD;
+    for (size_t i = 0; i < t->n_columns; i++) {
+        sum += column_is_visible(t, t->columns[i]) ? value_bytes(v.stats, t->columns[i]) : 0;
+    }
+    for (size_t i = 0; i < t->n_indexes; i++) {
+        weights[i] = index_weight(f, env->router, v, t, t->indexes[i]);
+        sum += weights[i];
+    }
+    for (size_t i = 0; i < t->n_indexes; i++) {
+        int64_t bytes = (int64_t)((double)total * weights[i] / sum);
+        out->indexes += index_is_visible(t, t->indexes[i]) ? bytes : 0;
+        out->one_index += t->indexes[i]->oid == index_oid ? bytes : 0;
+    }
+    out->rows = total - out->indexes;
     return fiber_check(f);
 }

@@ -14,4 +14,16 @@
 struct status *stored_bytes(struct fiber *f, const struct plan_env *env, uint32_t table_id,
                             uint32_t database_id, bool is_logical, int64_t *out) STATUS_MUST_CHECK;
 
+struct stored_parts {
+    int64_t rows;
+    int64_t indexes;   /* those that pg_index lists */
+    int64_t one_index; /* the one that was asked for */
+};
+
+/* Divides stored_bytes() of a table among its rows and its indexes, in proportion to their estimated
+ * sizes before compression. index_oid may be 0. */
+struct status *stored_parts(struct fiber *f, const struct plan_env *env,
+                            const Sherd__V1__TableDesc *t, uint32_t index_oid, bool is_logical,
+                            struct stored_parts *out) STATUS_MUST_CHECK;
+
 #endif

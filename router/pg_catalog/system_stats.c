@@ -24,12 +24,31 @@ static struct stats_view shown(const struct row_maker *m, const Sherd__V1__Table
     return v;
 }
 
+/* Tools take for bloat whatever relpages has beyond the rows as pg_stats describes them. A stored row is
+ * longer than that if its key is long, because the key repeats its columns. So the pages of a sampled
+ * table count no more than a packed row of PostgreSQL. Restored statistics keep their pages. */
+static double shown_row_bytes(const Sherd__V1__TableDesc *t, const struct table_stats *s)
+{
+    enum { TUPLE_OVERHEAD = 28 }; /* a tuple's header and its line pointer */
+    bool is_described = s->stored->by_hand_count + s->stored->by_itself_count > 0;
+    double packed = TUPLE_OVERHEAD;
+    for (size_t i = 0; i < t->n_columns; i++) {
+        const Sherd__V1__ColumnDesc *c = t->columns[i];
+        const struct column_stats *known = table_stats_column(s, c->ordinal, c->type);
+        if (column_is_visible(t, c)) {
+            is_described &= known != NULL;
+            packed += known != NULL ? (1.0 - known->stored->nulls) * known->stored->width : 0;
+        }
+    }
+    return is_described ? fmin(packed, s->stored->row_bytes) : s->stored->row_bytes;
+}
+
 void put_class_size(struct row_maker *m, const Sherd__V1__TableDesc *t,
                     const Sherd__V1__IndexDesc *ix)
 {
     const struct table_stats *s =
         t != NULL && (ix == NULL || ix->where_sql[0] == '\0') ? shown(m, t).stats : NULL;
-    double bytes = s != NULL && ix == NULL ? s->stored->rows * s->stored->row_bytes : 0;
+    double bytes = s != NULL && ix == NULL ? s->stored->rows * shown_row_bytes(t, s) : 0;
     put_int(m, (int64_t)fmin(ceil(bytes / PAGE_BYTES), INT32_MAX));
     put_float(m, s != NULL ? (float)s->stored->rows : -1);
 }

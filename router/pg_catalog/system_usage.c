@@ -93,6 +93,8 @@ static void put_statement(struct row_maker *m, const Sherd__V1__StatementUsage *
     put_float(m, mean / 1000);
     put_float(m, sqrt(fmax(v->squares / calls - mean * mean, 0)) / 1000);
     put_int(m, (int64_t)v->rows);
+    put_zeros(m, 14); /* blocks */
+    put_nulls(m, 3);  /* What a statement adds to the Raft logs is not counted. */
     put_zeros(m, m->table->ncols - m->n);
     row_end(m);
 }

@@ -162,6 +162,67 @@ def small_shards_have_a_size(c):
         same(value(w, "SELECT pg_total_relation_size('unfilled')"), "8192")
 
 
+def indexes_have_a_part_of_the_size(c):
+    with session(c.port) as w:
+        w.rows("CREATE TABLE sized (id int PRIMARY KEY, n int, word text, tags int[]); CREATE INDEX narrow ON sized (n); "
+               "CREATE INDEX wide ON sized (word); CREATE INDEX rare ON sized (word) WHERE id <= 20")
+        w.rows("INSERT INTO sized SELECT i, i, repeat(md5(i::text), 4), ARRAY(SELECT generate_series(i, i + 19)) "
+               "FROM generate_series(1, 1000) i")
+        w.rows("ANALYZE sized")
+        await_that(lambda: int(value(w, "SELECT pg_total_relation_size('sized')")) > 8192, "the table has a size")
+
+        def adds_up():  # A heartbeat may change the sizes in the middle of the query.
+            return value(w, "SELECT pg_indexes_size('sized') = sum(pg_relation_size(indexrelid)) AND pg_total_relation_size('sized') = "
+                            "pg_table_size('sized') + pg_indexes_size('sized') FROM pg_index WHERE indrelid = 'sized'::regclass") == "t"
+        await_that(adds_up, "the parts add up")
+        w.rows("CREATE INDEX terms ON sized USING gin (tags)")
+        ranked = w.rows("SELECT indexrelid::regclass FROM pg_index WHERE indrelid = 'sized'::regclass AND pg_relation_size(indexrelid) > 0 "
+                        "ORDER BY pg_relation_size(indexrelid)")
+        same([name for name, in ranked], ["rare", "sized_pkey", "narrow", "wide", "terms"])
+        same(value(w, "SELECT pg_indexes_size('wide')"), "0")
+
+
+def new_rows_show_no_bloat(c):
+    with session(c.port) as w:
+        w.rows("CREATE TABLE keyed (a int, b int, word text, PRIMARY KEY (a, b, word)); "
+               "INSERT INTO keyed SELECT i, i, md5(i::text) FROM generate_series(1, 2000) i")
+        w.rows("ANALYZE keyed")
+        # PostgreSQL has a header of 24 bytes in each page, and 28 bytes beside the values of each row.
+        pages, needed = w.rows("SELECT relpages, ceil(reltuples * (28 + sum(avg_width)) / 8168) FROM pg_class "
+                               "JOIN pg_stats ON tablename = relname WHERE relname = 'keyed' GROUP BY relpages, reltuples")[0]
+        same(pages, needed)
+        same(w.rows("SELECT DISTINCT relpages, reltuples FROM pg_class WHERE relkind = 'r' AND relnamespace = 11"), [("0", "0")])
+        same(w.rows("SELECT DISTINCT wal_records, wal_fpi, wal_bytes, temp_blk_write_time, jit_functions FROM pg_stat_statements"),
+             [(None, None, None, "0", "0")])
+
+
+def no_file_is_seen(c):
+    with session(c.port) as w:
+        folder = value(w, "SHOW data_directory")
+        for sql in (f"pg_stat_file('{folder}/identity')", "pg_stat_file('identity')", f"pg_ls_dir('{folder}')", "pg_ls_dir('.')",
+                    "pg_ls_dir('pg_replslot/listed')"):
+            same(error_of(w, f"SELECT {sql}")["C"], "58P01")
+        same(w.rows(f"SELECT (pg_stat_file('{folder}/identity', true)).size, count(*) FROM pg_ls_dir('{folder}', true, true)"),
+             [(None, "0")])
+        w.rows("SELECT pg_create_logical_replication_slot('listed', 'pgoutput', true)")
+        same(w.rows("SELECT pg_ls_dir('pg_replslot/' || slot_name) FROM pg_replication_slots"), [])
+
+
+def newer_functions_have_postgresqls_results(c):
+    """Each is called here, and its columns are compared."""
+    newer = ("SELECT proname, format('SELECT * FROM %s(%s) LIMIT 1', proname, left('0', pronargs)) FROM pg_proc WHERE proname ~ "
+             "'^pg_(stat_get_(lastscan|.*newpage|checkpointer|total_|db_(parallel|conflict_logical)|backend_(io|wal|subxact))"
+             "|get_(wait_events|loaded|wal_summarizer)|available_wal|ls_summaries|numa_av)'")
+    with Postgres(major=18) as pg, session(pg.port) as theirs, session(c.port, settings={"sherd.postgres_version": 18}) as ours:
+        def columns(w, sql):
+            w.rows(f"CREATE TEMP TABLE result AS {sql}")
+            found = w.rows("SELECT attname, atttypid FROM pg_attribute WHERE attrelid = 'result'::regclass AND attnum > 0 ORDER BY attnum")
+            w.rows("DROP TABLE result")
+            return found
+        for name, sql in theirs.rows(newer):
+            expect_as_postgres(columns(ours, sql), columns(theirs, sql), name)
+
+
 def privileges_are_the_callers(c):
     with session(c.port) as w:
         w.rows("CREATE ROLE plain LOGIN; CREATE ROLE monitor LOGIN IN ROLE pg_monitor; CREATE TABLE secret (n int)")
@@ -172,7 +233,7 @@ def privileges_are_the_callers(c):
     with session(c.port, user="plain") as w:
         for sql in ("SHOW data_directory", "SELECT current_setting('DATA_directory', true)", "SELECT xmin FROM pg_authid",
                     "SELECT table_to_xml('secret', true, true, '')", "SELECT query_to_xml('TABLE secret', true, true, '')",
-                    "SELECT pg_stat_reset_single_table_counters('secret'::regclass)"):
+                    "SELECT pg_stat_reset_single_table_counters('secret'::regclass)", "TABLE pg_hba_file_rules"):
             same(error_of(w, sql)["C"], "42501")
         expect(folder not in str(w.rows("SHOW ALL") + w.rows("TABLE pg_settings")), "a path is shown")
         same(error_of(w, "SELECT age(xmin) FROM pg_class")["C"], "0A000")
@@ -205,7 +266,8 @@ def xml_is_bounded(c):
 
 
 CASES = (the_list_is_exact, names_of_users_go_first, databases_count_what_happens, privileges_are_the_callers, xml_reads_nothing_else,
-         xml_is_bounded, gaps_name_a_way_out, small_shards_have_a_size)
+         xml_is_bounded, gaps_name_a_way_out, small_shards_have_a_size, indexes_have_a_part_of_the_size, new_rows_show_no_bloat,
+         no_file_is_seen, newer_functions_have_postgresqls_results)
 
 if __name__ == "__main__":
     os.environ["SHERDD_SQL_SESSION_MEMORY_MB"] = "48"
