@@ -8,7 +8,8 @@ from cluster import query
 from server import await_that, expect
 
 REFERENCES = """
-    SELECT relname, relowner FROM pg_class UNION SELECT typname, typowner FROM pg_type UNION SELECT nspname, nspowner FROM pg_namespace
+    SELECT relname, relowner FROM pg_class WHERE relnamespace <> 11 UNION SELECT typname, typowner FROM pg_type WHERE typnamespace <> 11
+    UNION SELECT nspname, nspowner FROM pg_namespace
     UNION SELECT proname, proowner FROM pg_proc WHERE oid >= 16384 UNION SELECT datname, datdba FROM pg_database
     UNION SELECT 'extension ' || extname, extowner FROM pg_extension UNION SELECT pubname, pubowner FROM pg_publication
     UNION SELECT evtname, evtowner FROM pg_event_trigger
