@@ -136,7 +136,6 @@ struct acl_object acl_of_system(uint32_t database, const struct system_table *t)
     } closed[] = {{"pg_authid", ROLE_FIRST},
                   {"pg_shadow", ROLE_FIRST},
                   {"pg_file_settings", ROLE_FIRST},
-                  {"pg_hba_file_rules", ROLE_FIRST},
                   {"pg_ident_file_mappings", ROLE_FIRST},
                   {"pg_statistic", ROLE_FIRST},
                   {"pg_largeobject", ROLE_FIRST},

@@ -78,9 +78,6 @@
     V(pg_catalog, pg_file_settings, 12110, NO_ROWS, \
       NONE(sourcefile, TEXT) NONE(sourceline, INT4) NONE(seqno, INT4) NONE(name, TEXT) NONE(setting, TEXT) \
       NONE(applied, BOOL) NONE(error, TEXT)) \
-    V(pg_catalog, pg_hba_file_rules, 12114, NO_ROWS, \
-      NONE(line_number, INT4) NONE(type, TEXT) NONE(database, _text) NONE(user_name, _text) NONE(address, TEXT) \
-      NONE(netmask, TEXT) NONE(auth_method, TEXT) NONE(options, _text) NONE(error, TEXT)) \
     V(pg_catalog, pg_ident_file_mappings, 12118, NO_ROWS, \
       NONE(line_number, INT4) NONE(map_name, TEXT) NONE(sys_name, TEXT) NONE(pg_username, TEXT) NONE(error, TEXT)) \
     V(pg_catalog, pg_shmem_allocations, 12134, NO_ROWS, \

@@ -14,7 +14,7 @@ bool type_is_comparable(const struct catalog *c, type_oid type, bool is_sorted)
             return false;
         }
     }
-    return type_has_order(type) && !(is_sorted && element == TYPE_CID);
+    return type_has_order(type) && !(is_sorted && (element == TYPE_CID || element == TYPE_XID));
 }
 
 /* Whether PostgreSQL can hash a type that has an order. */

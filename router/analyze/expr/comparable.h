@@ -6,7 +6,7 @@
 #include "router/env.h"
 #include "sql/types.h"
 
-/* A cid can be grouped, but not sorted. Without a catalog, the fields of a row type are not examined. */
+/* An xid or a cid can be grouped, but not sorted. Without a catalog, the fields of a row type are not examined. */
 bool type_is_comparable(const struct catalog *c, type_oid type, bool is_sorted);
 /* 42883 for other types. */
 struct status *comparable_check(const struct plan_env *env, struct arena *a, type_oid type,

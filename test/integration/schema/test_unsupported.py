@@ -233,7 +233,7 @@ def privileges_are_the_callers(c):
     with session(c.port, user="plain") as w:
         for sql in ("SHOW data_directory", "SELECT current_setting('DATA_directory', true)", "SELECT xmin FROM pg_authid",
                     "SELECT table_to_xml('secret', true, true, '')", "SELECT query_to_xml('TABLE secret', true, true, '')",
-                    "SELECT pg_stat_reset_single_table_counters('secret'::regclass)", "TABLE pg_hba_file_rules"):
+                    "SELECT pg_stat_reset_single_table_counters('secret'::regclass)", "TABLE pg_file_settings"):
             same(error_of(w, sql)["C"], "42501")
         expect(folder not in str(w.rows("SHOW ALL") + w.rows("TABLE pg_settings")), "a path is shown")
         same(error_of(w, "SELECT age(xmin) FROM pg_class")["C"], "0A000")

@@ -79,6 +79,9 @@ CREATE INDEX ON journal (command)
 CREATE INDEX ON journal USING brin (command)
 ALTER TABLE journal ADD UNIQUE (command)
 CREATE TABLE by_command (command cid PRIMARY KEY)
+CREATE TABLE by_transaction (writer xid PRIMARY KEY)
+SELECT id FROM journal ORDER BY xmin
+SELECT count(*) > 0 FROM (SELECT DISTINCT xmin FROM journal) x
 CREATE INDEX ON journal USING hash (command)
 SELECT id FROM journal WHERE command = '7' ORDER BY id
 ALTER TABLE journal DROP command
@@ -94,7 +97,7 @@ SELECT relname FROM pg_class WHERE relnamespace = 'named'::regnamespace ORDER BY
 SELECT system_identifier > 0, pg_conf_load_time() <= now(), (pg_control_checkpoint()).timeline_id, (pg_control_recovery()).end_of_backup_record_required, (pg_control_init()).bytes_per_wal_segment FROM pg_control_system()
 SELECT * FROM pg_stat_file('backup_label', true)
 SELECT count(*), (SELECT count(*) FROM pg_ls_dir('pg_wal/archive_status')) FROM pg_ls_dir('nowhere', true, false)
-SELECT * FROM pg_hba_file_rules, pg_ident_file_mappings, pg_file_settings, pg_show_all_file_settings(), pg_shmem_allocations WHERE false
+SELECT * FROM pg_ident_file_mappings, pg_file_settings, pg_show_all_file_settings(), pg_shmem_allocations WHERE false
 SELECT pg_walfile_name(lsn), o.* FROM unnest('{0/1,0/1000000,1/0,A1/FF000028}'::pg_lsn[]) lsn, pg_walfile_name_offset(lsn) o ORDER BY lsn
 SELECT name, vartype, unit FROM pg_settings WHERE name ~ '^(bgwriter_|checkpoint_|autovacuum_vacuum_(cost_limit|insert)|m.._wal_size|max_standby|max_locks|wal_(b|keep|writer|log)|full_page|segment_size)' ORDER BY 1
 SELECT pg_stat_get_function_calls(1), pg_stat_get_db_checksum_last_failure(1), pg_stat_get_buf_alloc() >= 0, (pg_stat_get_wal_receiver()).pid, (SELECT count(*) FROM pg_ls_logicalmapdir())
