@@ -309,9 +309,8 @@ static struct status *end_runs_of_other_site(struct fiber *f, struct router *r,
         a, &none);
 }
 
-struct status *jobs_synchronize(struct fiber *f, struct router *r)
+static struct status *update_records(struct fiber *f, struct router *r)
 {
-    TRY(old_copies_settle(f, r));
     SCOPED_ARENA(a);
     SCOPED_CATALOG(c, r);
     struct change change;
@@ -345,6 +344,13 @@ struct status *jobs_synchronize(struct fiber *f, struct router *r)
         change_put(&change, key, is_whole ? stamp : slice_str(CRON_UNFINISHED));
     }
     return meta_commit(f, r->meta, &change.txn, NULL);
+}
+
+/* The records come first, so that a table which cannot be settled keeps no other job from running. */
+struct status *jobs_synchronize(struct fiber *f, struct router *r)
+{
+    TRY(update_records(f, r));
+    return old_copies_settle(f, r);
 }
 
 /* ---- runs ---- */

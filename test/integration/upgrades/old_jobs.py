@@ -92,3 +92,22 @@ def new_tables_before_the_finish(old):
         expect(run_in_force(s, "last") == [("last",)], "the job of a new branch runs in its parent")
         for name in "admin", "by_new":
             expect(query(s.connect(name), JOBS) == [(True, "admin")], f"the table of {name} has been changed")
+
+
+def table_that_cannot_be_settled(old):
+    """It keeps neither the jobs in force from running, nor later tables from being settled."""
+    with Server() as s:
+        s.binary = old
+        conn = s.start().connect()
+        query(conn, "CREATE DATABASE shop")
+        with contextlib.closing(s.connect("shop")) as shop:
+            query(shop, "CREATE EXTENSION pg_cron; " + SCHEDULE.format("shop"))
+        for name in "broken", "later":
+            query(conn, f"CREATE DATABASE {name} TEMPLATE shop")
+        query(s.connect("broken"), "ALTER TABLE cron.job_run_details RENAME TO moved")
+        switch(s, SHERDD)
+        expect_deactivated(s.connect("later"))
+        expect(run_in_force(s, "shop") == [("shop",)], "the job in force has moved")
+        finish(s)
+        query(s.connect("broken"), "ALTER TABLE cron.moved RENAME TO job_run_details")
+        expect_deactivated(s.connect("broken"))

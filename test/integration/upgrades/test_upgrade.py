@@ -383,6 +383,7 @@ if __name__ == "__main__":
     CASES = [("forth, back and finished", lambda: forth_back_and_finished(OLD)),
              ("roles between releases", lambda: roles_between_releases(OLD)),
              ("jobs of a promoted standby", lambda: old_jobs.promoted_standby(OLD)),
+             ("jobs that cannot be settled", lambda: old_jobs.table_that_cannot_be_settled(OLD)),
              ("new jobs before the finish", lambda: old_jobs.new_tables_before_the_finish(OLD)),
              ("constants of regrole", lambda: role_constants(OLD)),
              ("stores beyond memory", lambda: stores_beyond_memory(OLD)),
