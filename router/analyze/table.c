@@ -81,6 +81,7 @@ static struct status *scope_over(struct analyzer *z, const Sherd__V1__TableDesc 
     size_t count = named.needs_all ? table->n_columns : named.end;
     struct scope *sc = scope_new(z, NULL);
     struct nsitem *it = ARENA_NEW(z->a, struct nsitem);
+    z->table_expr = table;
     it->name = table->name;
     it->cols = ARENA_ARRAY(scratch, const char *, count + 1);
     it->vars = ARENA_ARRAY(scratch, int, count + 1);

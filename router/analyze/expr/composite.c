@@ -1,6 +1,8 @@
 /* Values of composite types: made of rows, taken apart, and with another field. */
 #include "analyze/analyze.h"
 #include "analyze/parse/trace.h"
+#include "analyze/refusal.h"
+#include "analyze/select.h"
 #include "analyze/view.h"
 #include "catalog/derived/system_row_types.h"
 #include "catalog/inherit.h"
@@ -79,6 +81,31 @@ static bool is_whole_row(const struct expr *e)
            e->location >= 0 && e->args[0]->location == e->location;
 }
 
+/* The whole row of a table fills the row type of an ancestor by names, since their columns may be in
+ * another order. */
+static struct status *match_by_name(struct analyzer *z, const struct expr *e,
+                                    const Sherd__V1__TypeDesc *t, struct target_list *io)
+{
+    struct target_list matched = {0};
+    for (size_t i = 0; i < t->n_fields; i++) {
+        const char *name = t->fields[i]->name;
+        int k = 0;
+        if (t->fields[i]->dropped) {
+            continue;
+        }
+        while (k < io->n && strcmp(io->names[k], name) != 0) {
+            k++;
+        }
+        if (k == io->n) {
+            return refuse_use(z->env, cannot_cast(z, e, type_desc_oid(t),
+                                                  arena_printf(z->a, "Input has no column \"%s\".", name)));
+        }
+        TRY(target_add(z, &matched, io->exprs[k], name));
+    }
+    *io = matched;
+    return NULL;
+}
+
 struct status *composite_coerce(struct analyzer *z, struct expr *e, type_oid to,
                                 enum cast_context cc, struct expr **out)
 {
@@ -94,6 +121,8 @@ struct status *composite_coerce(struct analyzer *z, struct expr *e, type_oid to,
     row_layouts_note_filled(z, to);
     if (!is_whole_row(e)) {
         trace_filled(z, to);
+    } else if (z->table_expr != NULL && z->table_expr->id != t->id) {
+        TRY(match_by_name(z, e, t, &given));
     }
     for (size_t i = 0; i < t->n_fields; i++) {
         const Sherd__V1__TypeField *f = t->fields[i];

@@ -341,6 +341,15 @@ def a_whole_row_lets_its_table_change(p):
         "ALTER TABLE k ADD b int", "INSERT INTO k VALUES (1, 1, 0)", "INSERT INTO k VALUES (2, 0, 1)", "TABLE k")]
 
 
+def a_whole_row_fills_its_parents_type_by_name(p):
+    p.admin.rows("""CREATE TABLE k (id int, a int, b int) PARTITION BY LIST (id); CREATE TABLE k1 (id int, b int, a int);
+        ALTER TABLE k ATTACH PARTITION k1 DEFAULT;
+        CREATE FUNCTION ok(r k) RETURNS bool IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN r.a > 0; END';
+        ALTER TABLE k1 ADD CHECK (ok(k1))""")
+    inserts = "INSERT INTO k1 (a, id) VALUES (-1, 1)", "INSERT INTO k1 (a, id) VALUES (1, -1)"
+    return [p.admin.ask(sql) for sql in (*inserts, "ALTER TABLE k RENAME b TO c", "ALTER TABLE k ADD d int", *inserts, "TABLE k")]
+
+
 def another_database_lets_a_table_change(p):
     p.admin.rows("CREATE DATABASE indexed")
     with contextlib.closing(Session(p.port, "indexed")) as other:
@@ -751,7 +760,7 @@ def main():
               a_schema_change_judges_the_new_schema, a_cascade_reaches_the_domain_of_another_role,
               a_stable_function_gets_a_usable_snapshot, a_batch_of_rows_can_be_cancelled,
               a_statement_that_waited_does_not_say_that_it_skips, a_prepared_star_follows_its_fields, a_table_is_like_a_composite_type,
-              a_cached_literal_follows_nested_types, a_whole_row_lets_its_table_change]
+              a_cached_literal_follows_nested_types, a_whole_row_lets_its_table_change, a_whole_row_fills_its_parents_type_by_name]
     alone = [a_repeated_deadlock_is_reported, retries_share_one_lock_timeout, catalogs_keep_their_snapshot,
              other_transactions_see_fresh_catalogs, a_snapshot_refuses_what_it_would_misread, an_attached_partition_is_a_conflict,
              a_dump_refuses_a_restarted_sequence, only_lone_queries_pass_a_rewrite, a_schema_change_passes_its_own_parse,
