@@ -40,9 +40,11 @@ enum read_basis {
     X(SERVER_STATE, BASIS_UNSEEN)                                                                  \
     /* The centroids of a vector index. They never change, and are found by their hash. */         \
     X(INDEX_TREE, BASIS_DEFINITION)                                                                \
-    /* A row of spatial_ref_sys, which defines what an IMMUTABLE function computes. */             \
+    /* A row of spatial_ref_sys, which defines what an IMMUTABLE function computes. It is read     \
+     * so for stored expressions, and wherever txn_records_further_scans() is false. */            \
     X(REFERENCE_SYSTEM, BASIS_DEFINITION)                                                          \
-    /* The privileges or the comment of a large object, which PostgreSQL has in its catalog. */    \
+    /* The privileges or the comment of a large object. PostgreSQL has them in its catalog, and    \
+     * does not detect write skew through them either. */                                          \
     X(LARGE_OBJECT_CATALOG, BASIS_DEFINITION)
 
 enum read_exemption {
@@ -61,6 +63,9 @@ static inline enum read_basis read_basis(enum read_exemption why)
 
 /* Whether it is SERIALIZABLE, and can go on from a savepoint with what a check has told the client. */
 bool txn_records_checks(const struct txn *t);
+/* Whether it is SERIALIZABLE, and its statement may add a scan that the plan does not have. It may not
+ * once the commit is sent, or if it was promised to have a single scan (R2). */
+bool txn_records_further_scans(const struct txn *t);
 
 /* Reads the newest committed rows and the transaction's own, in key order and without a view. */
 struct op *txn_scan_exempt(struct arena *a, struct txn *t, const struct fragment *fragment,

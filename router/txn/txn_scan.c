@@ -1109,6 +1109,11 @@ bool txn_records_checks(const struct txn *t)
     return t->savepoint_count > 0 && t->options.isolation == TXN_SERIALIZABLE;
 }
 
+bool txn_records_further_scans(const struct txn *t)
+{
+    return t->options.isolation == TXN_SERIALIZABLE && !t->single_scan && !txn_commit_is_sent(t);
+}
+
 /* R10 */
 static void exempt(struct scan *sc, enum read_exemption why)
 {

@@ -13,11 +13,13 @@ enum { ROWS_MAX = 32, COLUMN_COUNT = 4 };
 /* While this stays the same, the rows are not read again. */
 struct moment {
     uint64_t statement, txn_counter;
+    uint64_t snapshot; /* of a recorded read: a retry in a later one forgets the record */
     uint64_t requests; /* of a transaction that has written the table: any may have changed it */
 };
 
 struct reference_rows {
     struct fmutex reading;
+    bool is_lone; /* It serves no session, but the stored expressions of a table. */
     struct moment moment;
     unsigned count; /* of the reads since then; the latest ROWS_MAX are held */
     struct held_row {
@@ -125,13 +127,21 @@ static bool has_own_rows(const struct txn *txn, const Sherd__V1__TableDesc *t)
     return txn != NULL && txn_has_written(txn, t->id) && !txn_commit_is_sent(txn);
 }
 
-static struct status *read_row(const struct plan_env *env, struct txn *txn,
-                               const Sherd__V1__TableDesc *t, const struct datum *srid,
-                               struct buf *out)
+static bool is_recorded(const struct reference_rows *rows, const struct txn *txn)
+{
+    return !rows->is_lone && txn != NULL && txn_records_further_scans(txn);
+}
+
+static struct status *read_row(const struct reference_rows *rows, const struct plan_env *env,
+                               struct txn *txn, const Sherd__V1__TableDesc *t,
+                               const struct datum *srid, struct buf *out)
 {
     SCOPED_ARENA(a);
     struct fragment fr = {0};
     TRY(reference_fragment(a, t, srid, &fr));
+    if (is_recorded(rows, txn)) {
+        return take_row(txn_scan(a, txn, &fr, true), out);
+    }
     if (has_own_rows(txn, t)) {
         return take_row(txn_scan_exempt(a, txn, &fr, READ_REFERENCE_SYSTEM), out);
     }
@@ -147,12 +157,12 @@ static struct status *read_row(const struct plan_env *env, struct txn *txn,
     return st;
 }
 
-static struct moment moment_of(const struct txn *txn, const Sherd__V1__TableDesc *t,
-                               uint64_t statement)
+static struct moment moment_of(const struct reference_rows *rows, const struct txn *txn,
+                               const Sherd__V1__TableDesc *t, uint64_t statement)
 {
-    return (struct moment){statement, txn != NULL ? txn_counter(txn) : 0,
-                           has_own_rows(txn, t) ? txn_stats(txn)->rpcs + txn_stats(txn)->writes
-                                                : 0};
+    return (struct moment){
+        statement, txn != NULL ? txn_counter(txn) : 0, is_recorded(rows, txn) ? txn_start(txn) : 0,
+        has_own_rows(txn, t) ? txn_stats(txn)->rpcs + txn_stats(txn)->writes : 0};
 }
 
 static struct status *hold_row(struct reference_rows *rows, const struct plan_env *env,
@@ -165,7 +175,7 @@ static struct status *hold_row(struct reference_rows *rows, const struct plan_en
     if (t == NULL) {
         return not_as_created();
     }
-    struct moment now = moment_of(txn, t, statement);
+    struct moment now = moment_of(rows, txn, t, statement);
     if (memcmp(&now, &rows->moment, sizeof(now)) != 0) {
         rows->count = 0;
     }
@@ -178,10 +188,10 @@ static struct status *hold_row(struct reference_rows *rows, const struct plan_en
     struct held_row *row = &rows->held[rows->count % ROWS_MAX];
     row->srid = INT64_MIN; /* until it has been read */
     row->texts.len = 0;
-    TRY(read_row(env, txn, t, srid, &row->texts));
+    TRY(read_row(rows, env, txn, t, srid, &row->texts));
     row->srid = srid->i;
     rows->count++;
-    rows->moment = moment_of(txn, t, statement);
+    rows->moment = moment_of(rows, txn, t, statement);
     *out = buf_slice(&row->texts);
     return NULL;
 }
@@ -224,6 +234,7 @@ static struct status *lone_call(void *ctx, const struct func_def *f, const struc
     }
     if (r->rows == NULL) {
         r->rows = reference_rows_create();
+        r->rows->is_lone = true;
     }
     return reference_rows_get(r->rows, &r->env, r->txn, 0, args, a, out);
 }

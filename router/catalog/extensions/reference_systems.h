@@ -1,9 +1,9 @@
 /*
  * Reads rows of spatial_ref_sys for the functions that need them (sql/spatial/reference.h).
  *
- * The table is found by the extension's schema, and no privilege is needed. A read sees the newest
- * committed row, or the transaction's own if that has written the table. It never adds to what the
- * transaction must validate.
+ * The table is found by the extension's schema, and no privilege is needed. A SERIALIZABLE
+ * transaction of a session reads the row at its snapshot and validates it, like any other row. All other
+ * reads see the newest committed row, or the transaction's own (txn/exempt_reads.h).
  */
 #ifndef ROUTER_CATALOG_REFERENCE_SYSTEMS_H
 #define ROUTER_CATALOG_REFERENCE_SYSTEMS_H

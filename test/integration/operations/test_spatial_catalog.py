@@ -120,6 +120,21 @@ def rows_are_current(_pg, cluster):
     query(writer, "DROP TABLE u; DROP FUNCTION x_of; DROP OWNED BY visitor; DELETE FROM gis.spatial_ref_sys WHERE srid = 990002")
 
 
+def rows_are_validated(_pg, cluster):
+    """Write skew through ST_Transform. PostGIS detects it too, unless the session has used the row before."""
+    first, second = (cluster.connect(database=shops(cluster)) for _ in range(2))
+    query(first, f"CREATE TABLE seen AS SELECT 0 AS x; {OWN_SYSTEM.format(990005, 0)}")
+    for offset, read in enumerate((f"SELECT {X_IN.format(990005)}", f"SELECT {X_IN.format('990005 + 0 * x')} FROM seen")):
+        query(second, "BEGIN ISOLATION LEVEL SERIALIZABLE; TABLE seen")
+        query(second, f"DELETE FROM gis.spatial_ref_sys WHERE srid = 990005; {OWN_SYSTEM.format(990005, offset + 1)}")
+        query(first, "BEGIN ISOLATION LEVEL SERIALIZABLE")
+        same(1000 + offset, one(first, read))
+        query(second, "COMMIT")
+        refused(first, "UPDATE seen SET x = x + 1; COMMIT", "40001")
+        query(first, "ROLLBACK")
+    query(first, "DROP TABLE seen; DELETE FROM gis.spatial_ref_sys WHERE srid = 990005")
+
+
 def branches(_pg, cluster):
     for name, options, rows in ("branch", "", 2), ("empty", "SCHEMA_ONLY true", 0):
         query(cluster.connect(), f"CREATE DATABASE {name} TEMPLATE {shops(cluster)} {options}")
@@ -225,7 +240,7 @@ def other_libraries(_pg, cluster):
 
 
 def main():
-    short = [without_the_extension, rows_are_current, branches, plain_dumps]
+    short = [without_the_extension, rows_are_current, rows_are_validated, branches, plain_dumps]
     long = [custom_dumps, backups_and_copies, migration, other_libraries]
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--long", action="store_true")
