@@ -49,13 +49,41 @@ struct status *bound_portals_open(struct fiber *f, struct session *s, const stru
     return nullptr;
 }
 
+/* A bound statement of any kind that is the first of a block with one snapshot, or NULL. */
+static const struct portal *first_of_block(struct session *s)
+{
+    if (s->block_has_query || session_is_failed(s)) {
+        return nullptr;
+    }
+    const struct portal *p = s->portals;
+    while (p != nullptr && (p->state != PORTAL_READY || p->plan == nullptr || p->is_cursor)) {
+        p = p->hh.next;
+    }
+    return p != nullptr && settings_modes(s).isolation != TXN_READ_COMMITTED ? p : nullptr;
+}
+
+/* This is no step of a replay, because the client has learned nothing of the snapshot. */
+static struct status *take_snapshot(struct fiber *f, struct session *s)
+{
+    uint64_t ts = 0;
+    TRY(session_admit(f, s));
+    TRY(session_need_txn(s, false, false));
+    early_locks_pass_on(&s->early_locks);
+    s->block_has_query = true;
+    return txn_read_timestamp(f, s->txn, &ts);
+}
+
 struct status *bound_portals_sync(struct fiber *f, struct session *s)
 {
-    if (next_unopened(s, nullptr) == nullptr || settings_modes(s).isolation != TXN_READ_COMMITTED) {
+    const struct portal *query = next_unopened(s, nullptr);
+    const struct portal *p = query != nullptr ? query : first_of_block(s);
+    if (p == nullptr) {
         return nullptr;
     }
     execute_enter(f, s, nullptr);
-    return execute_leave(f, s, bound_portals_open(f, s, nullptr));
+    execute_shows(s, p->prepared->sql, p->prepared->sql_len);
+    return execute_leave(
+        f, s, query != nullptr ? bound_portals_open(f, s, nullptr) : take_snapshot(f, s));
 }
 
 /* ---- what Describe says of a portal ---- */

@@ -18,7 +18,8 @@ struct session;
  * NULL. A statement that ends the block or returns to a savepoint needs no call. */
 struct status *bound_portals_open(struct fiber *f, struct session *s,
                                   const struct portal *own) STATUS_MUST_CHECK;
-/* The same at a Sync in a block, if Execute would otherwise take a later snapshot. */
+/* The same at a Sync in a block. Above READ COMMITTED, any other bound statement with a plan makes the
+ * transaction take its snapshot. */
 struct status *bound_portals_sync(struct fiber *f, struct session *s) STATUS_MUST_CHECK;
 
 #endif

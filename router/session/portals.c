@@ -39,6 +39,7 @@
 #include "answer.h"
 #include "bound_portals.h"
 #include "custom_plan.h"
+#include "utility_portals.h"
 #include "base/mem.h"
 #include "base/turn.h"
 
@@ -1063,20 +1064,7 @@ static struct status *execute_portal(struct fiber *f, struct session *s, struct 
         return sink->empty(f, sink);
     }
     if (p->plan == NULL) {
-        if (p->state != PORTAL_READY) {
-            return status_sql(INVALID, "55000", "portal \"%s\" cannot be run", p->name);
-        }
-        p->is_active = true; /* COMMIT closes portals, DISCARD also forgets what is prepared */
-        q->refs++;
-        struct status *st =
-            execute_statement(f, s, slice_str(q->sql), q->parsed, q->index, p, sink);
-        prepared_unref(q);
-        p->is_active = false;
-        p->state = PORTAL_DONE;
-        if (p->is_closed) {
-            portal_free(s, p);
-        }
-        return st;
+        return utility_portal_execute(f, p, max_rows, sink, out_suspended);
     }
     bool goes_on = p->state == PORTAL_OPEN;
     if (p->state == PORTAL_DONE) {

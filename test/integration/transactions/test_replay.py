@@ -362,11 +362,22 @@ def bound_portals(c):
             w.rows(between)
             check(talk(execute(b"b"), execute(b"a")), ["3", "3"], f"{level}, {between}")
             w.rows("ROLLBACK")
-        w.rows(f"BEGIN ISOLATION LEVEL {level}; TABLE t")
-        talk(*bind(b"a", read))
-        query(other, write)
-        check(talk(execute(b"a")), ["3"], f"{level}, a write of another session")
-        w.rows("ROLLBACK")
+        for before, sql in ("TABLE t", read), ("", read), ("", f"INSERT INTO t SELECT 3, ({read}) RETURNING v"):
+            query(other, "UPDATE t SET v = id")
+            w.rows(f"BEGIN ISOLATION LEVEL {level}; {before}")
+            talk(*bind(b"a", sql))
+            query(other, write)
+            is_later = level == "READ COMMITTED" and sql != read
+            check(talk(execute(b"a")), ["5" if is_later else "3"], f"{level}, a write of another session before {sql}")
+            w.rows("ROLLBACK")
+        for sql in "SELECT v FROM t WHERE id = 1 FOR UPDATE", f"{write} WHERE id = 1 RETURNING v - 1":  # PostgreSQL would give 40001.
+            query(other, "UPDATE t SET v = id")
+            w.rows(f"BEGIN ISOLATION LEVEL {level}")
+            talk(*bind(b"a", sql))
+            query(other, write)
+            check(talk(execute(b"a")), ["2"], f"{level}, a retry of {sql}")
+            w.rows("COMMIT")
+    query(other, "UPDATE t SET v = id + 1")
     check(talk(*bind(b"a", read), *bind(b"b", f"{write} WHERE id = 1 RETURNING v"), *Wire.statement(write), execute(b"b"), execute(b"a")),
           ["4", "5"], "a pipeline without a block")
     w.rows("BEGIN")
@@ -376,6 +387,26 @@ def bound_portals(c):
     w.rows(f"{write} WHERE id = 1")
     check(talk(execute(b"a")), ["2"], "after a replay")
     w.rows("COMMIT")
+    w.close()
+
+
+def portals_without_a_plan(c):
+    """The rows and the last message of each Execute. The values are PostgreSQL's."""
+    def execute(rows):
+        w.send((b"E", b"a\0" + struct.pack(">I", rows)), (b"S", b""))
+        *data, (kind, body), _ = w.until(b"Z")
+        return [row(body)[0] for _, body in data], body.rstrip(b"\0").decode() if kind != b"s" else None
+
+    w = Wire(c.port)
+    w.rows("PREPARE five AS SELECT generate_series(1, 5)")
+    for sql, expected in (("SHOW standard_conforming_strings", [(1, ["on"], None), (1, [], "SHOW"), (0, [], "SHOW")]),
+                          ("FETCH 3 c", [(2, ["1", "2"], None), (2, ["3"], "FETCH 1")]),
+                          ("EXECUTE five", [(1, ["1"], None), (2, ["2", "3"], None), (0, ["4", "5"], "SELECT 2"), (0, [], "SELECT 0")])):
+        w.rows("BEGIN; DECLARE c CURSOR FOR SELECT generate_series(1, 5)")
+        w.send(*Wire.statement(sql, portal=b"a", describe=False)[:2], (b"S", b""))
+        w.until(b"Z")
+        check([(rows, *execute(rows)) for rows, _, _ in expected], expected, sql)
+        w.rows("COMMIT")
     w.close()
 
 
@@ -628,7 +659,8 @@ def main():
     with Cluster(1) as c:
         query(c.connect(), "ALTER SYSTEM SET sherd.reserve_reads = off")  # Writers would wait instead of causing a replay.
         for test in (same_results, other_results, switched_off, savepoints, told_in_reports, told_by_constraints, gives_way, sequences,
-                     own_effects, copies, portals, bound_portals, cursors, locking_cursors, locked_rows, over_grpc, moved_elsewhere):
+                     own_effects, copies, portals, bound_portals, portals_without_a_plan, cursors, locking_cursors, locked_rows,
+                     over_grpc, moved_elsewhere):
             test(c)
             print(f"{test.__name__}: ok", flush=True)
     for test in (leader_lost, snapshot_kept, leader_lost_in_copy):
