@@ -521,6 +521,8 @@ void execute_enter(struct fiber *f, struct session *s, struct sink *sink)
     s->identity.hides_values &= s->txn != NULL;
     answer_begin(s);
     s->running = f;
+    /* A cancel names its target by this time, so one for earlier work cannot hit this. */
+    s->activity.began_us = s->activity.ended_us = session_wall_us(s);
     s->sink = sink;
     if (s->identity.reload_at != 0) {
         identity_reload(s);
@@ -543,7 +545,6 @@ void execute_shows(struct session *s, const void *sql, size_t len)
     }
     memcpy(a->query, n > 0 ? sql : "", n);
     a->query[n] = '\0';
-    a->began_us = a->ended_us = session_wall_us(s);
     a->query_id = 0;
     time_restart(fiber_current());
 }

@@ -381,6 +381,7 @@ struct status *session_prepare(struct fiber *f, struct session *s, struct slice 
 {
     meta_catch_up(s->router->meta);
     execute_enter(f, s, s->sink);
+    execute_shows(s, sql.data, sql.len);
     return execute_leave(f, s, prepare(f, s, name, sql, param_types, nparams, is_lone));
 }
 
@@ -408,6 +409,7 @@ struct status *session_describe(struct fiber *f, struct session *s, struct prepa
     }
     meta_catch_up(s->router->meta);
     execute_enter(f, s, s->sink);
+    execute_shows(s, p->sql, p->sql_len);
     return execute_leave(f, s, describe(f, s, p, is_lone));
 }
 
@@ -423,6 +425,7 @@ bool prepared_takes_rows(const struct prepared *p)
 
 struct status *session_lock_for_rows(struct session *s, struct prepared *p)
 {
+    execute_shows(s, p->sql, p->sql_len); /* for all of its Bind, which begins here */
     if (!prepared_takes_rows(p) || session_is_failed(s) || (p->plan == NULL && p->stub == NULL)) {
         return NULL;
     }

@@ -119,9 +119,6 @@ struct status *session_lock_ahead(struct fiber *f, struct session *s, struct loc
     if (blockers.njobs == 0) {
         return NULL;
     }
-    if (s->activity.watch == NULL) {
-        execute_shows(s, s->text.data, s->text.len);
-    }
     return await_locks(f, s, wish);
 }
 

@@ -3,6 +3,7 @@
 
 The cases share one cluster and one browser, and run in order: the last ones take nodes away.
 """
+import asyncio
 import contextlib
 import http.client
 import json
@@ -16,6 +17,8 @@ import tarfile
 import threading
 import urllib.parse
 from concurrent.futures import ThreadPoolExecutor
+
+import asyncpg
 
 from browser import PATIENCE_S, Browser
 from cluster import query
@@ -176,6 +179,39 @@ def late_cancel(c, b):
             finally:
                 query(gate, "SELECT pg_advisory_unlock_all()")
             later.result(PATIENCE_S)
+
+
+def late_cancel_before_execute(c, _):
+    """The next statement waits before its Execute, while its parameter is checked or its constant is computed."""
+    async def run(sql, *params):
+        db = await asyncpg.connect(host="127.0.0.1", port=c.port, user="root", password=PASSWORDS["root"], database="sherd",
+                                   ssl=c.context())
+
+        def session():
+            return listed(root, "sessions", lambda s: s["pid"] == db.get_server_pid())
+
+        def cancel_late():
+            try:
+                await_that(lambda: query(gate, f"SELECT 1 FROM pg_locks WHERE pid = {db.get_server_pid()} AND NOT granted"), "it waits")
+                root.call("signal", 404, terminate=0, **{key: earlier[key] for key in ("node", "pid", "connected_us", "query_us")})
+                expect_text(session()["query"], sql)
+            finally:
+                query(gate, "SELECT pg_advisory_unlock(1)")
+
+        later = await db.prepare(sql) if params else None
+        await db.execute("SELECT 'earlier'")
+        earlier = session()
+        query(gate, "SELECT pg_advisory_lock(1)")
+        await asyncio.gather(later.fetch(*params) if params else db.fetch(sql), asyncio.to_thread(cancel_late))
+        await db.close()
+
+    gate, root = c.login(), api(c, "root")
+    query(gate, """CREATE FUNCTION gate(int) RETURNS int IMMUTABLE LANGUAGE plpgsql
+                   AS 'BEGIN PERFORM pg_advisory_xact_lock(1); RETURN $1; END';
+                   CREATE DOMAIN gated AS int CHECK (gate(VALUE) > 0); CREATE TYPE has_gate AS (g gated)""")
+    asyncio.run(run("SELECT id FROM accounts WHERE id = gate(1)"))
+    asyncio.run(run("SELECT $1::has_gate", (1,)))
+    query(gate, "DROP TYPE has_gate, gated; DROP FUNCTION gate")
 
 
 def lock_holder(c, b):
@@ -745,9 +781,9 @@ def nothing_from_elsewhere(c, b):
     expect(not [url for url in b.requests if not re.match(r"https?://127\.0\.0\.1:", url)], str(set(b.requests)))
 
 
-CASES = [all_is_well, manual_pages, slow_query, late_cancel, lock_holder, waits_and_conflicts, hot_shard, names_stay_text, editor,
-         draft_is_kept, end_of_a_login, operations, keyboard_and_theme, ten_thousand_shards, lone_samples, hidden_tab, keys_of_shards,
-         privileges, renewed_certificate, without_passwords, old_figures, bounds, work_under_way,
+CASES = [all_is_well, manual_pages, slow_query, late_cancel, late_cancel_before_execute, lock_holder, waits_and_conflicts, hot_shard,
+         names_stay_text, editor, draft_is_kept, end_of_a_login, operations, keyboard_and_theme, ten_thousand_shards, lone_samples,
+         hidden_tab, keys_of_shards, privileges, renewed_certificate, without_passwords, old_figures, bounds, work_under_way,
          dead_node, lost_majority, bundle, history_survives, nothing_from_elsewhere]
 
 if __name__ == "__main__":
