@@ -207,8 +207,9 @@ bool shell_take(struct shell *sh, const char *text, size_t len)
             is_well = take_variable(sh, &l);
         } else if (mark == '\\' &&
                    (*l.at == ';' || *l.at == ':')) { /* without its meaning to the shell */
-            s->splitter.verb =
-                *l.at == ';' && s->splitter.body_depth == 0 ? VERB_NONE : s->splitter.verb;
+            if (*l.at == ';') {
+                splitter_pass_semicolon(&s->splitter);
+            }
             buf_put(&s->buffer, l.at++, 1);
         } else if (mark == '\\' && s->is_sql_only) {
             buf_put_u8(&s->buffer, '\\');
@@ -223,7 +224,7 @@ bool shell_take(struct shell *sh, const char *text, size_t len)
     }
     if (s->buffer.len > 0 && variable_is_on(sh, "SINGLELINE") && !s->is_quitting &&
         !splitter_is_in_quotes(&s->splitter) && s->splitter.paren_depth == 0 &&
-        s->splitter.body_depth == 0) {
+        s->splitter.body == ATOMIC_NONE) {
         return (take_semicolon(sh) || !stops) && sh->abort_code == 0;
     }
     return true;

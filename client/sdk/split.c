@@ -16,6 +16,15 @@ void splitter_reset(struct splitter *sp)
     memset(sp, 0, sizeof(*sp));
 }
 
+void splitter_pass_semicolon(struct splitter *sp)
+{
+    if (sp->body == ATOMIC_NONE) {
+        sp->verb = VERB_NONE;
+    } else {
+        sp->body = ATOMIC_BETWEEN;
+    }
+}
+
 bool splitter_is_idle(const struct splitter *sp)
 {
     return sp->state == PLAIN && sp->paren_depth == 0 && !sp->has_text;
@@ -65,24 +74,43 @@ static bool is_keyword(const char *s, size_t len, const char *word)
     return len == strlen(word) && text_starts_with(s, word);
 }
 
-/* The body of a routine lasts until the END that belongs to no CASE. */
+static enum split_verb next_verb(enum split_verb verb, const char *s, size_t len)
+{
+    switch (verb) {
+    case VERB_NONE:
+        return is_keyword(s, len, "create") ? VERB_CREATE
+               : is_keyword(s, len, "copy") ? VERB_COPY
+                                            : VERB_OTHER;
+    case VERB_CREATE:
+        if (is_keyword(s, len, "or") || is_keyword(s, len, "replace")) {
+            return VERB_CREATE;
+        }
+        return is_keyword(s, len, "function") || is_keyword(s, len, "procedure") ? VERB_ROUTINE
+                                                                                 : VERB_OTHER;
+    case VERB_COPY:
+        return is_keyword(s, len, "from") ? VERB_COPY_FROM : VERB_COPY;
+    case VERB_COPY_FROM:
+        return is_keyword(s, len, "stdin") || is_keyword(s, len, "stdout") ? VERB_COPY_STDIN
+                                                                           : VERB_OTHER;
+    default:
+        return verb;
+    }
+}
+
+/* The body of a routine lasts until an END in the place of a statement. Anywhere else, the word ends a
+ * CASE or is a label. len is 0 unless the token is a word. */
 static void see_token(struct splitter *sp, const char *s, size_t len)
 {
-    if (sp->verb == VERB_NONE) {
-        sp->verb = is_keyword(s, len, "create") ? VERB_CREATE
-                   : is_keyword(s, len, "copy") ? VERB_COPY
-                                                : VERB_OTHER;
-    } else if (sp->verb == VERB_COPY && is_keyword(s, len, "from")) {
-        sp->verb = VERB_COPY_FROM;
-    } else if (sp->verb == VERB_COPY_FROM) {
-        bool is_client = is_keyword(s, len, "stdin") || is_keyword(s, len, "stdout");
-        sp->verb = is_client ? VERB_COPY_STDIN : VERB_OTHER;
-    } else if (sp->body_depth == 0) {
-        sp->body_depth = sp->is_after_begin && is_keyword(s, len, "atomic");
+    if (sp->body == ATOMIC_NONE) {
+        bool begins = sp->is_after_begin && is_keyword(s, len, "atomic");
+        sp->body = begins ? ATOMIC_BETWEEN : ATOMIC_NONE;
+        sp->verb = next_verb(sp->verb, s, len);
+    } else if (sp->body == ATOMIC_BETWEEN && is_keyword(s, len, "end")) {
+        sp->body = ATOMIC_NONE;
     } else {
-        sp->body_depth += is_keyword(s, len, "case") - is_keyword(s, len, "end");
+        sp->body = *s == ';' ? ATOMIC_BETWEEN : ATOMIC_STATEMENT;
     }
-    sp->is_after_begin = sp->verb == VERB_CREATE && is_keyword(s, len, "begin");
+    sp->is_after_begin = sp->verb == VERB_ROUTINE && is_keyword(s, len, "begin");
 }
 
 /* One step outside of everything. Returns how many characters it took. */
@@ -102,9 +130,11 @@ static size_t step_plain(struct splitter *sp, const char *s, size_t i, size_t le
     if (text_is_space(c)) {
         return 1;
     }
+    bool continues_escaped = sp->is_after_escaped;
+    sp->is_after_escaped = false;
     sp->has_text = true;
     size_t n = word_length(sp, s + i, len - i, true);
-    if (sp->paren_depth == 0 && (i == 0 || s[i - 1] != '.')) {
+    if (sp->paren_depth == 0 && (i == 0 || s[i - 1] != '.' || c == ';')) {
         see_token(sp, s + i, n);
     }
     if ((c == 'e' || c == 'E') && next == '\'') {
@@ -112,7 +142,7 @@ static size_t step_plain(struct splitter *sp, const char *s, size_t i, size_t le
         return 2;
     }
     if (c == '\'') {
-        sp->state = SINGLE;
+        sp->state = continues_escaped ? ESCAPED : SINGLE;
     } else if (c == '"') {
         sp->state = DOUBLE;
     } else if (c == '(') {
@@ -160,7 +190,7 @@ size_t split_statement(struct splitter *sp, const char *s, size_t len)
         bool is_pair = i + 1 < len && s[i + 1] == c;
         switch (sp->state) {
         case PLAIN:
-            if ((c == ';' && sp->paren_depth == 0 && sp->body_depth == 0) || c == '\\' || (c == ':' && !is_pair)) {
+            if ((c == ';' && sp->paren_depth == 0 && sp->body == ATOMIC_NONE) || c == '\\' || (c == ':' && !is_pair)) {
                 return i + 1;
             }
             i += step_plain(sp, s, i, len) + (c == ':');
@@ -175,6 +205,7 @@ size_t split_statement(struct splitter *sp, const char *s, size_t len)
         case ESCAPED:
             if (c == '\'' && !is_pair) {
                 sp->state = PLAIN;
+                sp->is_after_escaped = true;
             }
             i += c == '\\' || (c == '\'' && is_pair);
             i += i < len ? split_step(sp->trail, s + i) : 0;

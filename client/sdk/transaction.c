@@ -161,7 +161,7 @@ static sherd_error *run_body(sherd_connection *c,
     }
     bool has_failed = c->body == BODY_FAILED || (c->transaction == SHERD_IDLE && !c->is_lost);
     c->body = BODY_NONE;
-    if (c->has_committed) { /* The splitter has missed it, as after AS case in BEGIN ATOMIC. */
+    if (c->has_committed) { /* The server has read the text otherwise than the splitter. */
         sherd_error_free(e);
         return to_error(status_sql(UNKNOWN_OUTCOME, "2D000",
                                    "the body of sherd_run() has committed a part of its work"));

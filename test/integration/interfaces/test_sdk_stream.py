@@ -262,13 +262,6 @@ def no_retry_is_advised_after_a_commit(s: Server) -> None:
         assert failure(must, sdk.begin(db.c, None)).kind == unknown
         db.rows("/* a tag */ rollback; -- another")
         assert len(db.rows("TABLE parts")) == 2
-
-        @C.CFUNCTYPE(C.c_void_p, Pointer, Pointer)
-        def body(*_: Pointer) -> int | None:
-            db.rows("INSERT INTO parts VALUES (3);"  # The label hides the COMMIT from the library.
-                    "CREATE FUNCTION label() RETURNS int BEGIN ATOMIC SELECT 1 AS case; END; COMMIT AND CHAIN")
-            return sdk.execute(db.c, f"DO $$BEGIN {fail}; END$$".encode(), 0, None, None).value
-        assert failure(must, sdk.run(db.c, None, 3, body, None)).kind == unknown and len(db.rows("TABLE parts")) == 3
         with frozen(s):
             assert states(db, db.send(polled("BEGIN", timeout_ms=1))) == ["08007"]
         assert db.run("INSERT INTO parts VALUES (4)").error[0] == "25P02"
@@ -304,7 +297,10 @@ def a_body_that_ends_its_transaction_gets_a_true_answer(s: Server) -> None:
         for rest, sqlstate, tries, rows in (
                 *(([sql], "2D000", 1, 0) for sql in (
                     "ROLLBACK", "reset", "ABORT; SELECT 1", "COMMIT", "/* a /* b */ */\fend", f"{insert}; COMMIT AND CHAIN",
-                    "ROLLBACK WORK AND CHAIN", "SELECT (ARRAY[1])[1:1], $a$'$a$;;commit")),
+                    "ROLLBACK WORK AND CHAIN", "SELECT (ARRAY[1])[1:1], $a$'$a$;;commit",
+                    "CREATE FUNCTION label() RETURNS int BEGIN ATOMIC SELECT 1 AS case; END; ROLLBACK AND CHAIN",
+                    "CREATE VIEW label AS SELECT begin atomic FROM (SELECT 1 AS begin) s; COMMIT AND CHAIN",
+                    "SELECT E'a'\n'\\''; ROLLBACK AND CHAIN")),
                 (["ROLLBACK", insert], "2D000", 1, 0), (["reset", "BEGIN", insert], "2D000", 1, 0), (["COMMIT", "ignore"], "2D000", 1, 0),
                 (["ROLLBACK", "conflict"], "40001", 3, 0), ([f"SAVEPOINT s; ROLLBACK WORK TO s; {insert}", conflict], "40001", 3, 0),
                 (["SELECT '; COMMIT', E'\\'; END', CASE WHEN true THEN 1 END -- ; ABORT"], None, 1, 1),
