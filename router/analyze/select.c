@@ -572,6 +572,20 @@ static bool exists_drops_effects(const struct select_state *q)
     return false;
 }
 
+/* Sets is_from_item in the projections of a query that has only a select list, FROM and WHERE. The tree
+ * alone does not tell whether a grouping below them is the query's own or that of a subquery. */
+static void mark_bare_lists(const struct select_state *q, const struct rel *rows)
+{
+    const PgQuery__SelectStmt *s = q->s;
+    if (s->n_sort_clause > 0 || s->limit_count != NULL || s->limit_offset != NULL ||
+        s->n_locking_clause > 0) {
+        return;
+    }
+    for (struct rel *r = q->rel; r != rows && r->kind == REL_PROJECT; r = r->left) {
+        r->is_from_item = true;
+    }
+}
+
 /* All that follows WHERE. */
 static struct status *select_from_rows(struct analyzer *z, struct scope *sc,
                                        const PgQuery__SelectStmt *s, struct rel *rows,
@@ -617,6 +631,9 @@ static struct status *select_from_rows(struct analyzer *z, struct scope *sc,
     TRY(result_rels(&q, &vars));
     bool is_plain = s->n_distinct_clause == 0 && s->n_group_clause == 0 && q.having == NULL &&
                     !sc->has_agg && sc->nwindow_calls == 0 && sc->nsrfs == 0;
+    if (is_plain) {
+        mark_bare_lists(&q, rows);
+    }
     bool compares_all = s->n_distinct_clause > 0 && q.non == 0;
     for (int i = 0; items != NULL && !compares_all && i < nitems; i++) {
         if (items[i] != NULL && !is_key(&q, i)) {

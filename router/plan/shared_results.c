@@ -62,20 +62,12 @@ static struct repetition for_outer_values(int nvars, const int *vars)
  * calls a volatile function, or if the subquery has more than FROM and WHERE. */
 static bool is_merged(const struct query *q, const struct rel *list)
 {
-    bool is_costly = false; /* Such a list stands above its own LIMIT (analyze/select.c). */
     for (int i = 0; i < list->nexprs; i++) {
-        const struct expr *e = list->exprs[i];
-        if (expr_has_effects(q, e) || expr_is_kept(e)) {
+        if (expr_has_effects(q, list->exprs[i]) || expr_is_kept(list->exprs[i])) {
             return false;
         }
-        is_costly |= expr_has_kind(e, EXPR_SUBPLAN) || expr_calls_routine(e) || expr_is_late(e);
     }
-    const struct rel *in = list->left->kind == REL_FILTER ? list->left->left : list->left;
-    if (in->kind == REL_LIMIT) {
-        return in->left->kind != REL_LOCK && (!is_costly || in != list->left);
-    }
-    return in->kind != REL_AGG && in->kind != REL_WINDOW && in->kind != REL_LOCK &&
-           (in->kind != REL_SRF || in->is_from_item);
+    return list->is_from_item; /* See mark_bare_lists() in analyze/select.c. */
 }
 
 /* The column of an outer query that a merged subquery only passes on as this var of r; or NULL. */

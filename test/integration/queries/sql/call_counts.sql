@@ -128,6 +128,12 @@ SELECT ARRAY(SELECT (SELECT nextval('n') + 0 * x) FROM (SELECT k AS x FROM (SELE
 SELECT ARRAY(SELECT (SELECT nextval('n') + 0 * x) FROM (SELECT k AS x FROM unnest(ARRAY[1, 2])) s) FROM o
 SELECT ARRAY(SELECT (SELECT nextval('n') + 0 * x) FROM (WITH w AS (TABLE i) SELECT k AS x FROM w) s) FROM o
 SELECT ARRAY(WITH w AS (TABLE i) SELECT (SELECT nextval('n') + 0 * x) FROM (SELECT k AS x FROM w) s) FROM o
+SELECT ARRAY(SELECT (SELECT nextval('n') + 0 * x) FROM (SELECT k AS x, (SELECT id) FROM i ORDER BY id) s) FROM o
+-- A plain subquery is merged, whatever it reads from.
+SELECT ARRAY(SELECT (SELECT nextval('n') + 0 * x) FROM (SELECT k AS x FROM (SELECT count(*) FROM i GROUP BY id) c) s) FROM o
+SELECT ARRAY(SELECT (SELECT nextval('n') + 0 * x) FROM (SELECT k AS x FROM (SELECT rank() OVER (ORDER BY id) r FROM i) c WHERE r > 1) s) FROM o
+SELECT ARRAY(SELECT (SELECT nextval('n') + 0 * x) FROM (SELECT k AS x, (SELECT id) FROM (SELECT id FROM i LIMIT 2) c) s) FROM o
+SELECT ARRAY(SELECT (SELECT nextval('n') + 0 * x) FROM (SELECT k AS x FROM (SELECT id FROM i FOR SHARE) c) s) FROM o
 -- A sub-select with side effects does not run unless a row needs it.
 CREATE TABLE job (id int PRIMARY KEY, g int, h int, taken bool DEFAULT false); CREATE INDEX ON job (h); INSERT INTO job SELECT x, x, x FROM generate_series(1, 300) x; ANALYZE job
 CREATE FUNCTION claim() RETURNS int LANGUAGE sql AS $$SELECT nextval('n')::int * 0 + 1$$
