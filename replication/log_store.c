@@ -12,6 +12,7 @@
 
 #include "base/buggify.h"
 #include "base/check.h"
+#include "base/disk/watch.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/metrics.h"
@@ -445,7 +446,7 @@ static void measure_sync(struct log_store *ls)
     uint64_t now = loop_clock_ns(ls->loop);
     uint64_t sync_us = (now - ls->started_ns) / 1000;
     metric_observe_us(ls->sync_seconds, sync_us);
-    if (sync_us / 1000 >= SLOW_MS && now >= ls->warn_from_ns) {
+    if (sync_us / 1000 >= SLOW_MS && now >= ls->warn_from_ns && !disk_watch_health().is_starved) {
         ls->warn_from_ns = now + ms_to_ns(WARN_EACH_MS);
         LOGW("raft", "slow disk: a synced write of the log took %llu ms",
              (unsigned long long)(sync_us / 1000));

@@ -263,6 +263,8 @@ static void heartbeat_fiber(struct fiber *f, void *arg)
         q.is_catching_up = !n->has_caught_up;
         meta_report_begin(&reports, &q);
         links_report(n->links, a, &q);
+        cores_measure(&cores, loop_clock_ns(n->loop));
+        disk_watch_note_starved(cores.is_starved);
         q.disk = node_disk_report(n, a);
         q.health = verdict_report(n, a);
         if (status_consume(node_loops_report(f, &n->loops, a, &q))) {
@@ -270,7 +272,6 @@ static void heartbeat_fiber(struct fiber *f, void *arg)
             break;
         }
         node_disk_note_load(&q);
-        cores_measure(&cores, loop_clock_ns(n->loop));
         low_latency_note_quota(cores.has_quota && cores.millicores < 1000 * q.n_loop_cpu_us);
         cores_raise_loops(&cores, q.loop_cpu_us, q.n_loop_cpu_us);
         uint32_t first_loop_us = q.n_loop_cpu_us > 0 ? q.loop_cpu_us[0] : 0;

@@ -15,6 +15,9 @@ bool disk_judge_sync(struct disk_judge *j, const struct disk_wait *w, uint64_t n
         j->fast_at_ms = j->debt_ms == 0 ? now_ms : j->fast_at_ms;
         return false;
     }
+    if (j->is_starved) {
+        return false;
+    }
     /* Syncs of several threads overlap, and that time counts once. */
     j->debt_ms += now_ms - (w->began_ms > j->slow_until_ms ? w->began_ms : j->slow_until_ms);
     j->slow_until_ms = now_ms;
@@ -73,6 +76,7 @@ void disk_judge_tick(struct disk_judge *j, const struct disk_wait *oldest, uint6
 struct disk_health disk_judge_health(const struct disk_judge *j, uint64_t now_ms)
 {
     return (struct disk_health){.state = j->state,
+                                .is_starved = j->is_starved,
                                 .sync_ms = j->slow_sync_ms,
                                 .bad_for_ms = j->state != DISK_GOOD ? now_ms - j->bad_since_ms : 0,
                                 .fast_ago_ms =

@@ -8,6 +8,8 @@
  *                4 T, and ends without one. Single slow syncs, as a busy disk has, never get there.
  *   recovering   Neither is true any more. The disk is good after 20 T, and twice as late after each
  *                relapse, up to 320 T.
+ *
+ * While a CPU quota starves the process, a slow sync runs up no debt. A stall is still noticed.
  */
 #ifndef BASE_DISK_JUDGE_H
 #define BASE_DISK_JUDGE_H
@@ -23,6 +25,7 @@ struct disk_judge {
     uint64_t fast_at_ms;                  /* 0: never */
     uint64_t bad_since_ms, state_since_ms;
     unsigned relapses;
+    bool is_starved; /* set by the caller */
 };
 
 /* A sync has ended. Returns whether it was slow. */

@@ -77,6 +77,13 @@ struct disk_health disk_watch_health(void)
     return h;
 }
 
+void disk_watch_note_starved(bool is_starved)
+{
+    pthread_mutex_lock(&watch.mutex);
+    watch.judge.is_starved = is_starved;
+    pthread_mutex_unlock(&watch.mutex);
+}
+
 /* ---- the probe ---- */
 
 /* The file has no name, so that it is in no copy of the directory. */

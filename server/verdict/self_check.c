@@ -6,6 +6,7 @@
 
 #include "base/audit.h"
 #include "base/config/outside.h"
+#include "base/disk/watch.h"
 #include "base/loop/host_clock.h"
 #include "base/loop/lease_guard.h"
 #include "base/mem.h"
@@ -44,6 +45,7 @@ enum figure {
     SCARCE_SEQUENCES,
     SYNCS,
     SLOW_SYNCS,
+    STARVED_CHECKS, /* how often the CPU quota was found used up */
     FIGURE_COUNT
 };
 
@@ -128,6 +130,7 @@ static void take_sample(struct self_check *c, int64_t wall_ms)
         c->now.figures[figure] = metric_total(metric_names[figure]);
     }
     c->now.figures[SLOW_SYNCS] = metric_total_above(metric_names[SYNCS], SLOW_SYNC_POWER);
+    c->now.figures[STARVED_CHECKS] += disk_watch_health().is_starved;
     if (c->taken == 0) {
         c->ring[c->taken++] = c->now;
     }
@@ -157,7 +160,7 @@ static void judge_disk(const struct self_check *c, uint64_t id, struct diagnosis
 {
     int64_t syncs = growth(c, SYNCS, RATE_MINUTES);
     int64_t slow = growth(c, SLOW_SYNCS, RATE_MINUTES);
-    if (100 * slow > syncs) {
+    if (100 * slow > syncs && growth(c, STARVED_CHECKS, RATE_MINUTES) == 0) {
         diagnosis_add(l, CONDITION_SLOW_DISK,
                       "%" PRId64 " of the last %" PRId64 " syncs on node %" PRIu64
                       " took over 130 ms",
@@ -183,7 +186,7 @@ static void judge_object_ids(const struct self_check *c, struct diagnosis *l)
     int64_t minutes = (c->now.wall_ms - then->wall_ms) / MINUTE_MS;
     bool has_trend = minutes >= TREND_MINUTES_MIN && then->figures[OBJECT_IDS] != 0;
     int64_t daily = has_trend ? growth(c, OBJECT_IDS, TREND_MINUTES) * DAY_MINUTES / minutes : 0;
-    if (used > OBJECT_ID_MAX / 10 && daily * ID_WARNING_DAYS > left) {
+    if (used > OBJECT_ID_MAX / 10 && daily > 0 && daily * ID_WARNING_DAYS > left) {
         diagnosis_add(l, CONDITION_OBJECT_IDS_RUN_OUT,
                       "at the rate of the last %" PRId64
                       " minutes, the cluster's object ids run out in %" PRId64 " days",

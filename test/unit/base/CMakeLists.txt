@@ -17,6 +17,7 @@ target_include_directories(test_base_store_holes PRIVATE ${source_dir}/base ${so
 target_link_options(test_base_store_holes PRIVATE -Wl,--wrap=disk_read,--wrap=disk_read_direct)
 target_link_options(test_base_loop PRIVATE -Wl,--wrap=clock_gettime)
 target_link_options(test_base_config PRIVATE -Wl,--wrap=cores_loops_each)
+target_include_directories(test_base_cgroup PRIVATE ${source_dir}/base)
 target_include_directories(test_base_disk_judge PRIVATE ${source_dir}/base)
 target_include_directories(test_base_encryption PRIVATE ${source_dir}/base)
 target_link_options(test_base_encryption PRIVATE -Wl,--wrap=fdatasync,--wrap=rename,--wrap=unlink)

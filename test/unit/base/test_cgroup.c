@@ -2,6 +2,7 @@
 #include "base/cgroup.h"
 #include "base/cores.h"
 #include "base/disk/volume.h"
+#include "files/disk_judge.h"
 
 #include <ftw.h>
 #include <linux/magic.h>
@@ -126,6 +127,35 @@ static void notices_a_quota_that_others_use_up(void **state)
     assert_false(use.is_starved);
 }
 
+/* Twenty seconds of syncs that each take 500 ms, while the group is stopped for so long in each second. */
+static struct disk_judge judge_slow_syncs(unsigned throttled_ms)
+{
+    struct disk_judge judge = {.election_ms = 500};
+    struct cores_use use = {};
+    for (unsigned halves = 1; halves <= 40; halves++) {
+        char stat[64];
+        (void)snprintf(stat, sizeof(stat), "throttled_usec %u\n", halves * throttled_ms * 500);
+        put("/sys/fs/cgroup/b/cpu.stat", stat);
+        cores_note_throttling(&use, cgroup_throttled_us(root), 500);
+        judge.is_starved = use.is_starved;
+        struct disk_wait sync = {.began_ms = judge.now_ms};
+        (void)disk_judge_sync(&judge, &sync, sync.began_ms + 500);
+        disk_judge_tick(&judge, nullptr, sync.began_ms + 500);
+    }
+    return judge;
+}
+
+static void a_starved_process_does_not_blame_its_disk(void **state)
+{
+    (void)state;
+    put("/proc/self/cgroup", "0::/b\n");
+    assert_int_equal(judge_slow_syncs(100).state, DISK_SLOW);
+    struct disk_judge judge = judge_slow_syncs(800);
+    assert_int_equal(judge.state, DISK_GOOD);
+    disk_judge_tick(&judge, &(struct disk_wait){.began_ms = judge.now_ms}, judge.now_ms + 1100);
+    assert_int_equal(judge.state, DISK_STALLED);
+}
+
 static void loops_are_as_busy_as_the_limit_of_their_process(void **state)
 {
     (void)state;
@@ -158,6 +188,8 @@ int main(void)
                                         remove_root),
         cmocka_unit_test_setup_teardown(finds_a_cpu_quota, make_root, remove_root),
         cmocka_unit_test_setup_teardown(notices_a_quota_that_others_use_up, make_root, remove_root),
+        cmocka_unit_test_setup_teardown(a_starved_process_does_not_blame_its_disk, make_root,
+                                        remove_root),
         cmocka_unit_test_setup_teardown(finds_the_limit_of_a_systemd_unit_or_its_slice, make_root,
                                         remove_root),
         cmocka_unit_test_setup_teardown(finds_the_limit_of_a_container_in_version_1, make_root,

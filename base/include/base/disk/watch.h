@@ -16,6 +16,7 @@ enum disk_state { DISK_GOOD, DISK_SLOW, DISK_STALLED, DISK_RECOVERING };
 
 struct disk_health {
     enum disk_state state;
+    bool is_starved;      /* as last noted: the times of syncs then tell little about the disk */
     uint64_t sync_ms;     /* how long the last slow sync took, or has taken so far */
     uint64_t bad_for_ms;  /* since the state was last good */
     uint64_t fast_ago_ms; /* since a sync showed that the disk is fast; UINT64_MAX: never */
@@ -27,6 +28,8 @@ void disk_watch_start(const char *data_dir, uint32_t election_ms);
 void disk_watch_stop(void);
 /* For any thread. */
 struct disk_health disk_watch_health(void);
+/* Whether a CPU quota starves the process (base/cores.h), so that its syncs only seem slow. */
+void disk_watch_note_starved(bool is_starved);
 
 struct disk_wait {
     struct list link;
