@@ -5,12 +5,16 @@
  *   GENERATED ALWAYS AS (...) [VIRTUAL]   GENERATED ALWAYS AS (...) STORED
  *   NOT NULL column                       UNIQUE (column)
  *   NOT VALID, [NO] INHERIT of NOT NULL   nothing
- *   [NOT] ENFORCED                        nothing
+ *   [NOT] ENFORCED                        INITIALLY IMMEDIATE, or an INITIALLY DEFERRED that the constraint has
  *   WITHOUT OVERLAPS                      nothing
  *   ALTER CONSTRAINT name, with a mark    ADD CONSTRAINT name UNIQUE USING INDEX "", which has a location
  *
- * What is lost on the way becomes a mark of the constraint, which the caller puts into the tree. A token is
- * changed only where 17 would report an error, so `virtual`, `enforced` and `period` stay ordinary names.
+ * What is lost on the way becomes a mark at the location of the constraint. The caller puts the marks into the
+ * tree, and fails unless each has found a constraint that can have it (router/analyze/parse/table_marks.c). A token
+ * is changed only where 17 would report an error, so `virtual`, `enforced` and `period` stay ordinary names.
+ *
+ * A clause is dropped only if its neighbors fix its place. [NOT] ENFORCED may stand wherever INITIALLY may, so the
+ * grammar checks its place. In a column it becomes a node of its own, and the tree shows what it belongs to.
  *
  * When the first TABLE comes, a second scanner reads the whole text once and plans the edits. It need not
  * notice mistakes, because the grammar sees everything else.
@@ -127,16 +131,33 @@ static int enforcement_at(const struct token *t)
     return t->word == WORD_ENFORCED ? 1 : t->kind == NOT && t[1].word == WORD_ENFORCED ? 2 : 0;
 }
 
-static struct token *take_enforcement(struct token *t, struct token *constraint, bool is_of_column)
+/* Turns an attribute into a mark, and gives the grammar one that changes nothing. */
+static struct token *take_attribute(struct token *t, int count, struct token *marked, unsigned mark,
+                                    bool is_deferred)
+{
+    static const int immediate[] = {IMMEDIATE, 0}, deferred[] = {DEFERRED, 0};
+    struct token *end = take(t, count, marked, mark);
+    t->instead = INITIALLY;
+    t->behind = is_deferred ? deferred : immediate;
+    return end;
+}
+
+static struct token *take_enforcement(struct token *t, struct token *marked, bool is_deferred)
 {
     int count = enforcement_at(t);
-    unsigned mark = count == 1 ? MARK_ENFORCED : MARK_NOT_ENFORCED;
-    unsigned before = constraint->marks & (MARK_ENFORCED | MARK_NOT_ENFORCED);
-    if (before != 0 && (is_of_column || before != mark)) {
-        refuse(t, is_of_column ? "multiple ENFORCED/NOT ENFORCED clauses not allowed"
-                               : "conflicting constraint properties");
+    if ((marked->marks & (count == 1 ? MARK_NOT_ENFORCED : MARK_ENFORCED)) != 0) {
+        refuse(t, "conflicting constraint properties");
     }
-    return take(t, count, constraint, mark);
+    return take_attribute(t, count, marked, count == 1 ? MARK_ENFORCED : MARK_NOT_ENFORCED,
+                          is_deferred);
+}
+
+static bool is_initially_deferred(struct token *t)
+{
+    while (!ends_element(t) && !are(t, INITIALLY, DEFERRED)) {
+        t = skip(t);
+    }
+    return !ends_element(t);
 }
 
 static void refuse_enforcement(const struct token *t, const char *kind)
@@ -201,10 +222,8 @@ static void read_key(struct token *t, struct token *constraint)
     for (; !ends_element(t); t = skip(t)) {
         if (t->kind == '(' && may_have_period) {
             struct token *end = skip(t);
-            if (end - t >= 7 && are(end - 3, WITHOUT, OVERLAPS)) {
+            if (end - t >= 5 && are(end - 3, WITHOUT, OVERLAPS)) {
                 take(end - 3, 2, constraint, MARK_WITHOUT_OVERLAPS);
-            } else if (end - t == 5 && are(end - 3, WITHOUT, OVERLAPS)) {
-                refuse(t, "constraint using WITHOUT OVERLAPS needs at least two columns");
             }
             may_have_period = false;
         } else if (enforcement_at(t) == 2 || (enforcement_at(t) == 1 && t[-1].kind == ')')) {
@@ -224,9 +243,10 @@ static void read_table_constraint(struct token *constraint)
         if (t->kind == FOREIGN) {
             refuse_period(t + 2);
         }
+        bool is_deferred = is_initially_deferred(t);
         while (!ends_element(t)) {
             t = t->kind == REFERENCES   ? read_references(t)
-                : enforcement_at(t) > 0 ? take_enforcement(t, constraint, false)
+                : enforcement_at(t) > 0 ? take_enforcement(t, constraint, is_deferred)
                                         : skip(t);
         }
     }
@@ -298,7 +318,7 @@ static void read_column(struct token *t)
         } else if (are(t, NOT, NULL_P)) {
             t = are(t + 2, NO, INHERIT) ? take(t + 2, 2, constraint, MARK_NO_INHERIT) : t + 2;
         } else if (enforcement_at(t) > 0 && (kind == CHECK || kind == REFERENCES)) {
-            t = take_enforcement(t, constraint, true);
+            t = take_enforcement(t, t, false);
         } else if (enforcement_at(t) == 2) {
             refuse_enforcement(t, NULL);
         } else {
@@ -360,7 +380,7 @@ static void read_alter_constraint(struct token *command)
 {
     static const int nameless_index[] = {UNIQUE, USING, INDEX, IDENT, 0};
     struct token *constraint = command + 1, *t = skip_name(command + 2), *name_end = t - 1;
-    bool has_timing = false;
+    bool has_timing = false, is_deferred = is_initially_deferred(t);
     if (t->kind == INHERIT && ends_element(t + 1)) {
         t = take(t, 1, constraint, MARK_INHERIT);
     }
@@ -369,12 +389,12 @@ static void read_alter_constraint(struct token *command)
             refuse(t, "FOREIGN KEY constraints cannot be marked NOT VALID");
         }
         has_timing |= t->kind == DEFERRABLE || t->kind == INITIALLY;
-        t = enforcement_at(t) > 0 ? take_enforcement(t, constraint, false)
-            : are(t, NO, INHERIT) ? take(t, 2, constraint, MARK_NO_INHERIT)
+        t = enforcement_at(t) > 0 ? take_enforcement(t, constraint, is_deferred)
+            : are(t, NO, INHERIT) ? take_attribute(t, 2, constraint, MARK_NO_INHERIT, is_deferred)
                                   : skip(t);
     }
+    constraint->marks |= has_timing ? 0 : MARK_KEEPS_TIMING;
     if (constraint->marks != 0) {
-        constraint->marks |= has_timing ? 0 : MARK_KEEPS_TIMING;
         command->instead = ADD_P;
         name_end->behind = nameless_index;
     }
@@ -496,12 +516,15 @@ int table_rewrite_next(core_YYSTYPE *value, YYLTYPE *location, core_yyscan_t sca
             token = current.due.instead != 0 ? current.due.instead : token;
         }
     } while (token == DROPPED);
+    if (token == 0 && current.edits_done < current.nedits) {
+        scanner_yyerror("syntax error", scanner); /* The two scanners have seen different tokens. */
+    }
     return token;
 }
 
-bool table_syntax_has_marks(void)
+int table_syntax_count_marked(void)
 {
-    return current.nmarks > 0;
+    return current.nmarks;
 }
 
 unsigned table_syntax_marks(int place)

@@ -11,6 +11,7 @@
 #include "parse_depth.h"
 #include "parse_tree.h"
 #include "analyze/schema_changes.h"
+#include "table_marks.h"
 #include "token.h"
 
 #include "base/scoped.h"
@@ -18,7 +19,6 @@
 #include "base/turn.h"
 
 #include <pg_query/handover.h>
-#include <pg_query/table_syntax.h>
 
 #include <strings.h>
 
@@ -131,45 +131,12 @@ static struct status *syntax_error(const PgQueryError *e)
     return e->cursorpos > 0 ? status_at(st, e->cursorpos) : st;
 }
 
-/* No statement can add a key with neither columns nor an index. It stands for ALTER CONSTRAINT. */
-static void restore_alteration(PgQuery__AlterTableCmd *cmd)
-{
-    PgQuery__Constraint *c =
-        cmd->subtype == PG_QUERY__ALTER_TABLE_TYPE__AT_AddConstraint ? cmd->def->constraint : NULL;
-    if (c != NULL && c->contype == PG_QUERY__CONSTR_TYPE__CONSTR_UNIQUE && c->n_keys == 0 &&
-        c->indexname[0] == '\0') {
-        cmd->subtype = PG_QUERY__ALTER_TABLE_TYPE__AT_AlterConstraint;
-        c->contype = PG_QUERY__CONSTR_TYPE__CONSTR_FOREIGN;
-    }
-}
-
-/* Gives a constraint what the token filter has kept from the grammar. */
-static struct status *mark_constraint(ProtobufCMessage *m, void *ctx)
-{
-    (void)ctx;
-    if (m->descriptor == &pg_query__alter_table_cmd__descriptor) {
-        restore_alteration((PgQuery__AlterTableCmd *)m);
-    }
-    if (m->descriptor != &pg_query__constraint__descriptor) {
-        return NULL;
-    }
-    PgQuery__Constraint *c = (PgQuery__Constraint *)m;
-    unsigned marks = table_syntax_marks(c->location);
-    c->inhcount = (int32_t)marks;
-    c->contype = (marks & MARK_NOT_NULL) != 0 ? PG_QUERY__CONSTR_TYPE__CONSTR_NOTNULL : c->contype;
-    c->skip_validation |= (marks & (MARK_NOT_VALID | MARK_NOT_ENFORCED)) != 0;
-    c->is_no_inherit |= (marks & MARK_NO_INHERIT) != 0;
-    return NULL;
-}
-
 static void take_tree(void *ctx, const PgQuery__ParseResult *tree)
 {
     struct parse_job *job = ctx;
     void *copy = (void *)(uintptr_t)tree;
     job->st = tree_own(job->out->arena, &copy);
-    if (job->st == NULL && table_syntax_has_marks()) {
-        job->st = tree_each(copy, mark_constraint, NULL);
-    }
+    job->st = job->st != NULL ? job->st : table_marks_apply(copy);
     job->out->tree = job->st == NULL ? copy : NULL;
 }
 

@@ -218,9 +218,9 @@ void constraint_enforcement(const PgQuery__Constraint *c, Sherd__V1__ConstraintD
 }
 
 static struct status *check_alterable(const Sherd__V1__TableDesc *t, const PgQuery__Constraint *as,
-                                      bool is_foreign)
+                                      bool is_foreign, bool keeps_timing)
 {
-    if (!is_foreign && !constraint_has(as, MARK_KEEPS_TIMING)) {
+    if (!is_foreign && !keeps_timing) {
         return status_sql(INVALID, "42809",
                           "constraint \"%s\" of relation \"%s\" is not a foreign key constraint",
                           as->conname, t->name);
@@ -251,13 +251,19 @@ struct status *alter_constraint(struct ddl *d, const Sherd__V1__TableDesc *old,
     if (!is_there) {
         return no_constraint(t, as->conname);
     }
-    TRY(check_alterable(t, as, k != NULL && k->ref_table_id != 0));
+    /* Without any clause, the command means NOT DEFERRABLE before 18, and nothing from then on. */
+    bool is_bare = as->inhcount == MARK_KEEPS_TIMING;
+    if (is_bare && env_postgres_version(&d->x->env) >= 18) {
+        return NULL;
+    }
+    bool keeps_timing = !is_bare && constraint_has(as, MARK_KEEPS_TIMING);
+    TRY(check_alterable(t, as, k != NULL && k->ref_table_id != 0, keeps_timing));
     if (k == NULL) {
         return status_new(INTERNAL, "ALTER CONSTRAINT has nothing to alter");
     }
     Sherd__V1__Deferral was = k->deferral;
     bool switches = constraint_has(as, k->not_enforced ? MARK_ENFORCED : MARK_NOT_ENFORCED);
-    k->deferral = constraint_has(as, MARK_KEEPS_TIMING) ? was : constraint_deferral(as);
+    k->deferral = keeps_timing ? was : constraint_deferral(as);
     if (!switches) {
         return k->deferral == was ? NULL : commit_table(d, t);
     }

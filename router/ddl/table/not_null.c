@@ -653,6 +653,7 @@ struct status *not_null_command(struct ddl *d, const Sherd__V1__TableDesc *t,
     case AT(AlterConstraint):
         column = not_null_named(d->a, t, k->conname);
         *out_is_done = column != NULL && constraint_has(k, MARK_KEEPS_TIMING) &&
+                       constraint_has(k, MARK_INHERIT | MARK_NO_INHERIT) &&
                        !constraint_has(k, MARK_ENFORCED | MARK_NOT_ENFORCED);
         return *out_is_done ? alter_inheritance(d, t, column, k->is_no_inherit) : NULL;
     default:

@@ -14,11 +14,11 @@ enum constraint_mark {
     MARK_ENFORCED = 1 << 5,
     MARK_NOT_ENFORCED = 1 << 6,
     MARK_WITHOUT_OVERLAPS = 1 << 7,
-    MARK_KEEPS_TIMING = 1 << 8, /* ALTER CONSTRAINT says something, but not when it is judged. */
+    MARK_KEEPS_TIMING = 1 << 8, /* ALTER CONSTRAINT does not say when it is judged. */
 };
 
 /* These are about the parse that runs on this thread, and work while it hands over its tree. */
-bool table_syntax_has_marks(void);
+int table_syntax_count_marked(void); /* the places that have marks */
 /* `place` is the constraint's location. An ALTER CONSTRAINT with marks comes as ADD of a key without columns. */
 unsigned table_syntax_marks(int place);
 

@@ -54,3 +54,4 @@ CREATE TABLE grouped (id int4range, during int4range, x int, PRIMARY KEY (id, du
 CREATE VIEW by_key AS SELECT x FROM grouped GROUP BY id, during; TABLE by_key
 SELECT x FROM grouped GROUP BY id
 ALTER TABLE grouped DROP CONSTRAINT grouped_pkey
+CREATE TABLE no (r int4range, UNIQUE (U&"r" UESCAPE '!' WITHOUT OVERLAPS))
