@@ -23,6 +23,7 @@
 
 #include "api/pb.h"
 #include "base/scoped.h"
+#include "catalog/derived/identity_column.h"
 #include "catalog/system.h"
 #include "catalog/inherit.h"
 #include "catalog/names.h"
@@ -140,6 +141,7 @@ struct status *column_default(struct analyzer *z, const Sherd__V1__TableDesc *t,
         *out = expr_null(z->a, col->type, -1); /* filled in when the row is written */
         return NULL;
     }
+    col = identity_column(z->env, t, col);
     const char *given = column_default_text(z->env, col);
     if (given != NULL) {
         struct plan_env own = *z->env; /* The text is no part of the statement's. */
@@ -267,6 +269,13 @@ static bool insert_continues(const struct insert_state *in, int k)
     return found;
 }
 
+/* ColumnDesc.identity of a column of the table that is written. A partition may have its parent's. */
+static uint32_t target_identity(const struct analyzer *z, const struct dml *d,
+                                const Sherd__V1__ColumnDesc *c)
+{
+    return identity_column(z->env, d->table, d->table->columns[c->ordinal])->identity;
+}
+
 /* A value given for a column that makes its own. */
 static struct status *insert_given(struct insert_state *in, const Sherd__V1__ColumnDesc *c,
                                    bool *out_use_default)
@@ -278,11 +287,12 @@ static struct status *insert_given(struct insert_state *in, const Sherd__V1__Col
                                         c->name),
                              "Column \"%s\" is a generated column.", c->name);
     }
-    if (c->identity != 0 && in->s->override == PG_QUERY__OVERRIDING_KIND__OVERRIDING_USER_VALUE) {
+    uint32_t identity = target_identity(in->z, in->d, c);
+    if (identity != 0 && in->s->override == PG_QUERY__OVERRIDING_KIND__OVERRIDING_USER_VALUE) {
         *out_use_default = true;
         return NULL;
     }
-    if (c->identity == 1 && in->s->override != PG_QUERY__OVERRIDING_KIND__OVERRIDING_SYSTEM_VALUE) {
+    if (identity == 1 && in->s->override != PG_QUERY__OVERRIDING_KIND__OVERRIDING_SYSTEM_VALUE) {
         return status_hint(
             status_detail(
                 status_sql(INVALID, "428C9", "cannot insert a non-DEFAULT value into column \"%s\"",
@@ -536,7 +546,8 @@ static struct scope *scope_beside(struct analyzer *z, const struct scope *sc)
 
 static bool is_given_in_all_rows(const struct insert_state *in, const Sherd__V1__ColumnDesc *c)
 {
-    if (c->identity != 0 && in->s->override == PG_QUERY__OVERRIDING_KIND__OVERRIDING_USER_VALUE) {
+    if (target_identity(in->z, in->d, c) != 0 &&
+        in->s->override == PG_QUERY__OVERRIDING_KIND__OVERRIDING_USER_VALUE) {
         return false;
     }
     for (int k = 0; k < in->d->ninserted; k++) { /* the targets that have a value */
@@ -561,7 +572,8 @@ static bool may_be_filled_in(const struct insert_state *in, int ordinal)
         }
     }
     const Sherd__V1__ColumnDesc *c = t->columns[ordinal];
-    return (c->has_default || c->domain != 0 || column_is_generated(c)) &&
+    return (c->has_default || c->domain != 0 || column_is_generated(c) ||
+            target_identity(in->z, in->d, c) != 0) &&
            !is_given_in_all_rows(in, c);
 }
 
@@ -800,8 +812,8 @@ static struct status *set_value(struct analyzer *z, struct scope *sc, struct dml
     if (n->node_case == PG_QUERY__NODE__NODE_MULTI_ASSIGN_REF) {
         TRY(multi_value(z, sc, n->multi_assign_ref, row, &n, &e));
     }
-    bool is_given =
-        d->view != NULL && (column_is_generated(c) || c->identity == 1); /* the view's default */
+    bool is_always = target_identity(z, d, c) == 1;
+    bool is_given = d->view != NULL && (column_is_generated(c) || is_always); /* the view's default */
     if (e == NULL && n->node_case == PG_QUERY__NODE__NODE_SET_TO_DEFAULT && !is_given) {
         if (rt->n_indirection > 0) {
             return at(z, part_default(), rt->location);
@@ -810,7 +822,7 @@ static struct status *set_value(struct analyzer *z, struct scope *sc, struct dml
         return column_default(z, named, named_column(z, named, rt->name), out);
     }
     if (column_is_generated(c) ||
-        (c->identity == 1 && !z->env->is_replica)) { /* It has the source's value. */
+        (is_always && !z->env->is_replica)) { /* It has the source's value. */
         return status_detail(
             status_sql(INVALID, "428C9", "column \"%s\" can only be updated to DEFAULT", c->name),
             column_is_generated(c)

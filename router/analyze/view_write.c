@@ -8,6 +8,7 @@
  */
 #include "view.h"
 
+#include "catalog/derived/identity_column.h"
 #include "catalog/inherit.h"
 #include "analyze/expr/record.h"
 #include "rights.h"
@@ -184,10 +185,16 @@ const Sherd__V1__TableDesc *view_target_face(struct analyzer *z, const struct dm
     Sherd__V1__TableDesc *face = ARENA_NEW(z->a, Sherd__V1__TableDesc);
     *face = *d->table;
     face->name = v->view->name;
+    face->parent_id = 0; /* Its columns get other names, so they take their parent's identity now. */
     face->columns = ARENA_ARRAY(z->a, Sherd__V1__ColumnDesc *, face->n_columns + 1);
     for (size_t i = 0; i < face->n_columns; i++) {
         Sherd__V1__ColumnDesc *c = face->columns[i] = ARENA_NEW(z->a, Sherd__V1__ColumnDesc);
         *c = *d->table->columns[i];
+        const Sherd__V1__ColumnDesc *source = identity_column(z->env, d->table, c);
+        c->identity = source->identity;
+        c->sequence_id = source->sequence_id;
+        c->has_default = source->has_default;
+        c->default_sql = source->default_sql;
         c->name = table_is_hidden(d->table, c) ? c->name : arena_strdup(z->a, "");
     }
     const Sherd__V1__TableDesc *known = source_face(z, v->view);

@@ -2,6 +2,7 @@
 #include "identity.h"
 
 #include "catalog/objects.h"
+#include "catalog/partition.h"
 #include "internal.h"
 #include "session/routine/restricted.h"
 #include "session/routine/sealed.h"
@@ -368,14 +369,16 @@ struct drawing {
 };
 #define RIGHTS_OF_NEXTVAL (RIGHT_USAGE | RIGHT_UPDATE)
 
-/* The sequence of an identity column is part of its table. */
+/* The sequence of an identity column is part of its table, and of that table's partitions. */
 static bool is_of_written_table(const struct session *s, const struct catalog *c, uint64_t id)
 {
     const Sherd__V1__SequenceDesc *q = catalog_sequence_by_id(c, id);
     const Sherd__V1__TableDesc *t = q != NULL ? catalog_table_by_id(c, q->owner_table) : NULL;
     bool is_identity = sequence_is_identity_of(q, t);
     for (size_t at = 0; is_identity && at < s->identity.written.len; at += 4) {
-        if (get_u32(s->identity.written.data + at) == t->id) {
+        const Sherd__V1__TableDesc *written =
+            catalog_table_by_id(c, get_u32(s->identity.written.data + at));
+        if (written != NULL && partition_is_within(c, written, t->id)) {
             return true;
         }
     }

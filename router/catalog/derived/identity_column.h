@@ -1,4 +1,4 @@
-/* Whose identity the catalogs show for a column. */
+/* Whose identity a column has, for writes and in the catalogs. */
 #ifndef ROUTER_CATALOG_DERIVED_IDENTITY_COLUMN_H
 #define ROUTER_CATALOG_DERIVED_IDENTITY_COLUMN_H
 

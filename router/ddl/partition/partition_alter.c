@@ -39,6 +39,16 @@ static struct status *check_in_partition(struct ddl *d, const Sherd__V1__TableDe
         return env_postgres_version(&d->x->env) >= 18
                    ? REFUSED("cannot add identity to a column of a partition")
                    : NULL;
+    case AT(SetIdentity):
+    case AT(DropIdentity): {
+        const Sherd__V1__ColumnDesc *own = find_column(t, c->name);
+        if (own == NULL || own->identity != 0 || env_postgres_version(&d->x->env) < 17) {
+            return NULL;
+        }
+        return c->subtype == AT(SetIdentity)
+                   ? REFUSED("cannot change identity column of a partition")
+                   : REFUSED("cannot drop identity from a column of a partition");
+    }
     case AT(DropNotNull):
         return column_passes_not_null(above)
                    ? REFUSED("column \"%s\" is marked NOT NULL in parent table", c->name)
@@ -179,6 +189,27 @@ static struct status *alter_family(struct ddl *d, const Sherd__V1__TableDesc *t,
     return NULL;
 }
 
+/* The partitions use the identity of t, so their plans must be made anew. */
+static struct status *alter_identity(struct ddl *d, const Sherd__V1__TableDesc *t,
+                                     const PgQuery__AlterTableCmd *c, bool is_only)
+{
+    bool is_18 = env_postgres_version(&d->x->env) >= 18;
+    if (is_18 && is_only) {
+        return without_only(REFUSED("cannot %s of only the partitioned table",
+                                    c->subtype == AT(AddIdentity)   ? "add identity to a column"
+                                    : c->subtype == AT(SetIdentity) ? "change identity column"
+                                                                    : "drop identity from a column"));
+    }
+    TRY(partitions_touch(d, t));
+    TRY(ddl_apply(d));
+    int n = 0;
+    const Sherd__V1__TableDesc **all = partition_family(d->catalog, d->a, table_now(d, t->id), &n);
+    for (int i = 0; i < n && is_18 && c->subtype == AT(AddIdentity); i++) {
+        TRY(check_may_add_identity(all[i], c->name));
+    }
+    return alter_command(d, all[0], c);
+}
+
 struct status *partition_command(struct ddl *d, const Sherd__V1__TableDesc *t,
                                  const PgQuery__AlterTableCmd *c, bool is_only)
 {
@@ -200,7 +231,15 @@ struct status *partition_command(struct ddl *d, const Sherd__V1__TableDesc *t,
     case AT(DropNotNull):
     case AT(DropExpression):
         return alter_family(d, t, c);
+    case AT(AddIdentity):
+    case AT(SetIdentity):
+    case AT(DropIdentity):
+        return alter_identity(d, t, c, is_only);
     case AT(AddColumn):
+        for (size_t i = 0; i < c->def->column_def->n_constraints; i++) {
+            const PgQuery__Constraint *k = c->def->column_def->constraints[i]->constraint;
+            TRY(k->pktable != NULL ? check_new_constraint(d, t, k, is_only) : NULL);
+        }
         TRY(alter_family(d, t, c));
         return partitions_follow(d, t, FOLLOW_CHANGE);
     case AT(AddConstraint):

@@ -128,6 +128,8 @@ struct status *alter_drop_expression(struct ddl *d, const Sherd__V1__TableDesc *
 struct status *alter_set_expression(struct ddl *d, const Sherd__V1__TableDesc *t,
                                     const PgQuery__AlterTableCmd *c,
                                     bool is_only) STATUS_MUST_CHECK;
+struct status *check_may_add_identity(const Sherd__V1__TableDesc *t,
+                                      const char *column) STATUS_MUST_CHECK;
 struct status *alter_add_identity(struct ddl *d, const Sherd__V1__TableDesc *old,
                                   const PgQuery__AlterTableCmd *c) STATUS_MUST_CHECK;
 struct status *alter_set_identity(struct ddl *d, const Sherd__V1__TableDesc *old,

@@ -9,6 +9,7 @@
 #include "constraints.h"
 #include "not_null.h"
 
+#include "catalog/derived/identity_column.h"
 #include "catalog/names.h"
 #include "ddl/literals.h"
 #include "ddl/trigger/event_trigger.h"
@@ -188,6 +189,7 @@ static struct status *put_last_column(struct ddl *d, const Sherd__V1__TableDesc 
                                       Sherd__V1__TableDesc *t)
 {
     Sherd__V1__ColumnDesc *col = t->columns[t->n_columns - 1];
+    TRY(not_null_check_added(d, old, col));
     if (!column_is_generated(col) || !alter_awaits_types(d)) {
         return put_column(d, old, t, col);
     }
@@ -349,7 +351,9 @@ struct status *alter_default(struct ddl *d, const Sherd__V1__TableDesc *old,
     if (was == NULL) {
         return no_column(old, c->name);
     }
-    if (was->identity != 0) {
+    /* As 17, a dump may give a partition the default that it uses as 15. */
+    bool is_18 = env_postgres_version(&d->x->env) >= 18;
+    if ((is_18 ? identity_column(&d->x->env, old, was) : was)->identity != 0) {
         struct status *st = is_a(old, was, "an identity column");
         return c->def != NULL ? st
                               : status_hint(st, "Use ALTER TABLE ... ALTER COLUMN ... DROP "
@@ -470,22 +474,27 @@ struct status *alter_drop_expression(struct ddl *d, const Sherd__V1__TableDesc *
     return commit_table(d, t);
 }
 
+struct status *check_may_add_identity(const Sherd__V1__TableDesc *t, const char *column)
+{
+    const Sherd__V1__ColumnDesc *was = find_column(t, column);
+    if (was == NULL) {
+        return no_column(t, column);
+    }
+    if (!was->not_null) {
+        return not_so(t, column, "must be declared NOT NULL before identity can be added");
+    }
+    if (was->identity != 0) {
+        return not_so(t, column, "is already an identity column");
+    }
+    return was->has_default || column_is_generated(was)
+               ? not_so(t, column, "already has a default value")
+               : NULL;
+}
+
 struct status *alter_add_identity(struct ddl *d, const Sherd__V1__TableDesc *old,
                                   const PgQuery__AlterTableCmd *c)
 {
-    const Sherd__V1__ColumnDesc *was = find_column(old, c->name);
-    if (was == NULL) {
-        return no_column(old, c->name);
-    }
-    if (!was->not_null) {
-        return not_so(old, c->name, "must be declared NOT NULL before identity can be added");
-    }
-    if (was->identity != 0) {
-        return not_so(old, c->name, "is already an identity column");
-    }
-    if (was->has_default || column_is_generated(was)) {
-        return not_so(old, c->name, "already has a default value");
-    }
+    TRY(check_may_add_identity(old, c->name));
     Sherd__V1__TableDesc *t;
     TRY(copy_table(d, old, &t));
     TRY(identity_for(d, t, find_column(t, c->name), c->def->constraint));

@@ -357,6 +357,19 @@ static struct status *set_columns(struct ddl *d, const Sherd__V1__TableDesc *t,
     return NULL;
 }
 
+/* A generated column can be neither set nor copied from the referenced row. */
+static struct status *refuse_writing_actions(const PgQuery__Constraint *c)
+{
+    const char *event = strchr("cnd", (int)action_of(c->fk_upd_action)) != NULL  ? "UPDATE"
+                        : strchr("nd", (int)action_of(c->fk_del_action)) != NULL ? "DELETE"
+                                                                                 : NULL;
+    return event == NULL ? NULL
+                         : status_sql(INVALID, "42601",
+                                      "invalid ON %s action for foreign key constraint containing "
+                                      "generated column",
+                                      event);
+}
+
 static struct status *foreign_key(struct ddl *d, Sherd__V1__TableDesc *t,
                                   const PgQuery__Constraint *c)
 {
@@ -396,6 +409,7 @@ static struct status *foreign_key(struct ddl *d, Sherd__V1__TableDesc *t,
                               name);
         }
         TRY(col->is_declared_virtual ? virtual_refuse("foreign key constraints") : NULL);
+        TRY(column_is_generated(col) ? refuse_writing_actions(c) : NULL);
         k.ordinals[i] = col->ordinal;
         buf_printf(&names, "%s%s", i > 0 ? "_" : "", name);
     }
@@ -685,7 +699,7 @@ static void absorb_repeats(PgQuery__Constraint *key, PgQuery__Constraint *all, s
     for (PgQuery__Constraint *c = all; c < all + n && key->n_keys > 0; c++) {
         if (c != key && c->contype == PG_QUERY__CONSTR_TYPE__CONSTR_UNIQUE &&
             c->deferrable == key->deferrable && c->initdeferred == key->initdeferred &&
-            c->nulls_not_distinct == key->nulls_not_distinct &&
+            c->nulls_not_distinct == key->nulls_not_distinct && c->inhcount == key->inhcount &&
             same_names(c->n_keys, c->keys, key->n_keys, key->keys) &&
             same_names(c->n_including, c->including, key->n_including, key->including)) {
             key->conname = key->conname[0] != '\0' ? key->conname : c->conname;
@@ -694,10 +708,17 @@ static void absorb_repeats(PgQuery__Constraint *key, PgQuery__Constraint *all, s
     }
 }
 
+struct constraint_list {
+    PgQuery__Constraint *v;
+    size_t n;
+};
+
 /* Kind by kind, as PostgreSQL: a foreign key may refer to a key that is declared behind it. EXCLUDE
- * and keys WITHOUT OVERLAPS are added once the table is there. */
+ * is added once the table is there. So are those in *out_later: keys WITHOUT OVERLAPS, and the unique and
+ * foreign keys of a partition, whose parent would otherwise adopt those that equal its own. */
 static struct status *add_constraints(struct ddl *d, Sherd__V1__TableDesc *t,
-                                      const PgQuery__CreateStmt *s)
+                                      const PgQuery__CreateStmt *s,
+                                      struct constraint_list *out_later)
 {
     static const PgQuery__ConstrType kinds[] = {
         PG_QUERY__CONSTR_TYPE__CONSTR_CHECK, PG_QUERY__CONSTR_TYPE__CONSTR_PRIMARY,
@@ -707,7 +728,7 @@ static struct status *add_constraints(struct ddl *d, Sherd__V1__TableDesc *t,
         const PgQuery__Node *e = s->table_elts[i];
         most += e->node_case == PG_QUERY__NODE__NODE_COLUMN_DEF ? e->column_def->n_constraints : 1;
     }
-    TRY(arena_reserve(d->a, most * sizeof(PgQuery__Constraint)));
+    TRY(arena_reserve(d->a, 2 * most * sizeof(PgQuery__Constraint)));
     PgQuery__Constraint *all = ARENA_ARRAY(d->a, PgQuery__Constraint, most);
     for (size_t i = 0; i < s->n_table_elts; i++) {
         const PgQuery__Node *e = s->table_elts[i];
@@ -717,17 +738,37 @@ static struct status *add_constraints(struct ddl *d, Sherd__V1__TableDesc *t,
             TRY(like_constraints(d, t, e->table_like_clause));
         } else if (e->constraint->indexname[0] != '\0') {
             return status_new(UNSUPPORTED, "cannot use an existing index in CREATE TABLE");
-        } else if (!constraint_has(e->constraint, MARK_WITHOUT_OVERLAPS)) {
+        } else {
             all[n++] = *e->constraint;
         }
     }
+    *out_later = (struct constraint_list){ARENA_ARRAY(d->a, PgQuery__Constraint, most), 0};
     for (size_t k = 0; k < sizeof(kinds) / sizeof(kinds[0]); k++) {
+        bool waits = s->partbound != NULL && (kinds[k] == PG_QUERY__CONSTR_TYPE__CONSTR_UNIQUE ||
+                                              kinds[k] == PG_QUERY__CONSTR_TYPE__CONSTR_FOREIGN);
         for (size_t i = 0; i < n; i++) {
-            if (all[i].contype == kinds[k]) {
-                absorb_repeats(&all[i], all, n);
+            if (all[i].contype != kinds[k]) {
+                continue;
+            }
+            absorb_repeats(&all[i], all, n);
+            if (waits || constraint_has(&all[i], MARK_WITHOUT_OVERLAPS)) {
+                out_later->v[out_later->n++] = all[i];
+            } else {
                 TRY(constraint_from_def(d, t, &all[i]));
             }
         }
+    }
+    return NULL;
+}
+
+static struct status *add_later_constraints(struct ddl *d, uint32_t table_id,
+                                            struct constraint_list later)
+{
+    for (PgQuery__Constraint *c = later.v; c < later.v + later.n; c++) {
+        const Sherd__V1__TableDesc *t = table_now(d, table_id);
+        c->skip_validation = constraint_has(c, MARK_NOT_ENFORCED); /* A new table's are valid. */
+        TRY(alter_add_constraint(d, t, c));
+        TRY(partitions_follow(d, t, FOLLOW_CHANGE));
     }
     return NULL;
 }
@@ -736,6 +777,10 @@ struct status *ddl_create_table(struct ddl *d, const PgQuery__CreateStmt *s)
 {
     d->tag = "CREATE TABLE";
     TRY(refuse_clauses(s));
+    if (s->partspec != NULL && s->relation->relpersistence[0] == 'u' &&
+        env_postgres_version(&d->x->env) >= 18) {
+        return status_new(UNSUPPORTED, "partitioned tables cannot be unlogged");
+    }
     uint32_t schema;
     TRY(find_creation_schema(d, s->relation, &schema));
     const char *name = s->relation->relname;
@@ -775,7 +820,8 @@ struct status *ddl_create_table(struct ddl *d, const PgQuery__CreateStmt *s)
     TRY(s->partbound != NULL ? partition_begin(d, t, s) : NULL);
     TRY(add_columns(d, t, s));
     TRY(inherit_columns(d, t));
-    TRY(add_constraints(d, t, s));
+    struct constraint_list later;
+    TRY(add_constraints(d, t, s, &later));
     TRY(inherit_checks(d, t));
     TRY(not_null_finish_table(d, t, s));
     bool has_primary = false;
@@ -807,10 +853,7 @@ struct status *ddl_create_table(struct ddl *d, const PgQuery__CreateStmt *s)
         } else if (s->table_elts[i]->node_case == PG_QUERY__NODE__NODE_CONSTRAINT &&
                    s->table_elts[i]->constraint->n_exclusions > 0) {
             TRY(exclusion_add(d, table_now(d, t->id), s->table_elts[i]->constraint));
-        } else if (s->table_elts[i]->node_case == PG_QUERY__NODE__NODE_CONSTRAINT &&
-                   constraint_has(s->table_elts[i]->constraint, MARK_WITHOUT_OVERLAPS)) {
-            TRY(exclusion_add_key(d, table_now(d, t->id), s->table_elts[i]->constraint));
         }
     }
-    return NULL;
+    return add_later_constraints(d, t->id, later);
 }

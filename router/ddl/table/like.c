@@ -6,6 +6,7 @@
 #include "api/pb.h"
 #include "catalog/collation.h"
 #include "catalog/covering.h"
+#include "catalog/derived/identity_column.h"
 #include "catalog/names.h"
 #include "catalog/opclass.h"
 #include "ddl/index/index_sharding.h"
@@ -139,6 +140,7 @@ static struct status *copy_columns(struct ddl *d, Sherd__V1__TableDesc *t,
         c->not_null_no_inherit = false;
         not_null_inherit(d, c, not_nulls[i]);
         c->not_null_no_inherit = from->not_null_no_inherit;
+        from = identity_column(&d->x->env, src, from);
         TRY(from->identity != 0 && (l->options & IDENTITY) != 0 ? copy_identity(d, t, c, from)
                                                                 : NULL);
     }
@@ -212,7 +214,12 @@ struct status *like_columns(struct ddl *d, Sherd__V1__TableDesc *t,
 {
     const Sherd__V1__TableDesc *src;
     TRY(find_source(d, l, &src));
-    return copy_columns(d, t, src, l);
+    size_t first = t->n_columns;
+    TRY(copy_columns(d, t, src, l));
+    for (size_t i = first; i < t->n_columns; i++) {
+        t->columns[i]->not_null_is_local = t->columns[i]->not_null;
+    }
+    return NULL;
 }
 
 struct status *like_constraints(struct ddl *d, Sherd__V1__TableDesc *t,

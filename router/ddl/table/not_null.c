@@ -140,6 +140,45 @@ static struct status *check_new_column(struct ddl *d, const Sherd__V1__TableDesc
     return is_implied ? conflicting_inheritance(column) : NULL;
 }
 
+/* A child's own primary key declares its columns NOT NULL, also those that a parent has declared so. */
+static void declare_key_column(struct ddl *d, Sherd__V1__TableDesc *t, const char *name)
+{
+    Sherd__V1__ColumnDesc *column = find_column(t, name);
+    if (column != NULL && column->not_null && !column->not_null_is_local) {
+        column->not_null_is_local = true;
+        set_name(d, column, NULL);
+    }
+}
+
+static void declare_key(struct ddl *d, Sherd__V1__TableDesc *t, const PgQuery__Node *element)
+{
+    if (element->node_case == PG_QUERY__NODE__NODE_CONSTRAINT) {
+        const PgQuery__Constraint *c = element->constraint;
+        for (size_t i = 0; c->contype == PG_QUERY__CONSTR_TYPE__CONSTR_PRIMARY && i < c->n_keys;
+             i++) {
+            declare_key_column(d, t, node_str(c->keys[i]));
+        }
+    } else if (element->node_case == PG_QUERY__NODE__NODE_COLUMN_DEF) {
+        const PgQuery__ColumnDef *def = element->column_def;
+        for (size_t i = 0; i < def->n_constraints; i++) {
+            if (def->constraints[i]->constraint->contype == PG_QUERY__CONSTR_TYPE__CONSTR_PRIMARY) {
+                declare_key_column(d, t, def->colname);
+            }
+        }
+    }
+}
+
+/* An inherited constraint gets a generated name if the statement gives its name to another one. */
+static void yield_name(struct ddl *d, const Sherd__V1__TableDesc *t, Sherd__V1__ColumnDesc *column)
+{
+    for (size_t i = 0; i < t->n_columns && column->not_null_name[0] != '\0'; i++) {
+        if (t->columns[i]->not_null_is_local &&
+            strcmp(t->columns[i]->not_null_name, column->not_null_name) == 0) {
+            set_name(d, column, NULL);
+        }
+    }
+}
+
 struct status *not_null_finish_table(struct ddl *d, Sherd__V1__TableDesc *t,
                                      const PgQuery__CreateStmt *s)
 {
@@ -150,6 +189,14 @@ struct status *not_null_finish_table(struct ddl *d, Sherd__V1__TableDesc *t,
             Sherd__V1__ColumnDesc *column = NULL;
             TRY(find_target(t, node_str(e->constraint->keys[0]), &column));
             TRY(not_null_declare(d, t, column, e->constraint));
+        }
+    }
+    for (size_t i = 0; i < s->n_table_elts && s->n_inh_relations > 0; i++) {
+        declare_key(d, t, s->table_elts[i]);
+    }
+    for (size_t i = 0; i < t->n_columns; i++) {
+        if (!t->columns[i]->not_null_is_local) {
+            yield_name(d, t, t->columns[i]);
         }
     }
     const char **names = not_null_names(d->a, t);
@@ -286,6 +333,14 @@ static bool looks_derived(const char *name)
     }
     return end > len && memcmp(name + end - len, label, len) == 0 &&
            memchr(name, '_', end - len) != NULL;
+}
+
+struct status *not_null_check_added(struct ddl *d, const Sherd__V1__TableDesc *old,
+                                    const Sherd__V1__ColumnDesc *column)
+{
+    const char *name = column->not_null_name;
+    return is_18(d) && name[0] != '\0' && !looks_derived(name) ? check_name_free(d, old, name)
+                                                               : NULL;
 }
 
 const Sherd__V1__ColumnDesc *not_null_meant(struct ddl *d, const Sherd__V1__TableDesc *t,
@@ -651,6 +706,10 @@ struct status *not_null_command(struct ddl *d, const Sherd__V1__TableDesc *t,
         *out_is_done = column != NULL;
         return *out_is_done ? validate_command(d, t, column, is_only) : NULL;
     case AT(AlterConstraint):
+        if (is_only && is_18(d) && table_is_partitioned(t)) {
+            return status_hint(REFUSED("constraint must be altered in child tables too"),
+                               "Do not specify the ONLY keyword.");
+        }
         column = not_null_named(d->a, t, k->conname);
         *out_is_done = column != NULL && constraint_has(k, MARK_KEEPS_TIMING) &&
                        constraint_has(k, MARK_INHERIT | MARK_NO_INHERIT) &&

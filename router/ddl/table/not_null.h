@@ -62,5 +62,8 @@ struct status *not_null_command(struct ddl *d, const Sherd__V1__TableDesc *t,
 struct status *not_null_rename(struct ddl *d, const Sherd__V1__TableDesc *t,
                                const Sherd__V1__ColumnDesc *column,
                                const PgQuery__RenameStmt *s) STATUS_MUST_CHECK;
+/* As 18: 42710 if `old` has a constraint with the name that a new column gives its NOT NULL. */
+struct status *not_null_check_added(struct ddl *d, const Sherd__V1__TableDesc *old,
+                                    const Sherd__V1__ColumnDesc *column) STATUS_MUST_CHECK;
 
 #endif

@@ -11,6 +11,7 @@
 
 #include "analyze/rights.h"
 #include "catalog/catalog_names.h"
+#include "catalog/derived/identity_column.h"
 #include "catalog/routine_uses.h"
 #include "catalog/system.h"
 #include "exec/read/singly.h"
@@ -92,7 +93,8 @@ static struct status *plan_given(struct analyzer *z, struct copy_target *ct, str
     for (int k = 0; k < ct->ngiven; k++) {
         const Sherd__V1__ColumnDesc *c = ct->table->columns[ct->given[k]];
         if (spec->default_text != NULL) {
-            spec->has_default[k] = column_default_text(z->env, c) != NULL || c->identity != 0;
+            spec->has_default[k] = column_default_text(z->env, c) != NULL ||
+                                   identity_column(z->env, ct->table, c)->identity != 0;
             TRY(spec->has_default[k] ? column_default(z, ct->table, c, &ct->defaults[k]) : NULL);
         }
         if ((spec->skips_bad_rows || table_has_view(ct->table)) && c->domain != 0) {

@@ -4,6 +4,7 @@
 #include "analyze/parse/parse_tree.h"
 #include "analyze/rights.h"
 #include "base/scoped.h"
+#include "catalog/derived/identity_column.h"
 #include "catalog/publication.h"
 #include "plan/append.h"
 #include "plan/index_use.h"
@@ -189,7 +190,8 @@ static void value_facts(struct facts *c, enum plan_tag tag, int ordinal, struct 
     if (col->dropped || column_is_generated(col) || table_is_hidden(t, col)) {
         return;
     }
-    if (col->identity == 0) { /* The sequence of an identity needs no privilege. */
+    /* The sequence of an identity needs no privilege. */
+    if (identity_column(&c->x->env, t, col)->identity == 0) {
         expr_walk(&e, sequence_facts, c);
     }
     bool is_required = col->not_null;

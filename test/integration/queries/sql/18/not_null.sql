@@ -148,3 +148,7 @@ ALTER TABLE steady DROP CONSTRAINT steady_a_not_null
 SELECT conname, conkey FROM pg_constraint WHERE conrelid = 'steady'::regclass ORDER BY 2
 ALTER TABLE steady RENAME b TO was; ALTER TABLE steady ADD b int NOT NULL; ALTER TABLE steady DROP was
 SELECT conname, conkey FROM pg_constraint WHERE conrelid = 'steady'::regclass ORDER BY 2
+CREATE TABLE giver (a int CONSTRAINT given NOT NULL, b int NOT NULL, c int); CREATE TABLE keyed_heir (PRIMARY KEY (b), CONSTRAINT given NOT NULL c) INHERITS (giver); CREATE TABLE liked (LIKE giver, NOT NULL a)
+SELECT conrelid::regclass::text, conname, conkey, conislocal FROM pg_constraint WHERE conrelid IN ('keyed_heir'::regclass, 'liked'::regclass)
+CREATE TABLE no (LIKE giver, CONSTRAINT other NOT NULL a)
+ALTER TABLE giver ADD d int CONSTRAINT given NOT NULL
