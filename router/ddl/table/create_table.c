@@ -714,8 +714,8 @@ struct constraint_list {
 };
 
 /* Kind by kind, as PostgreSQL: a foreign key may refer to a key that is declared behind it. EXCLUDE
- * is added once the table is there. So are those in *out_later: keys WITHOUT OVERLAPS, and the unique and
- * foreign keys of a partition, whose parent would otherwise adopt those that equal its own. */
+ * is added once the table is there. So are those in *out_later: a key WITHOUT OVERLAPS and all behind it,
+ * and the unique and foreign keys of a partition, whose parent would otherwise adopt those that equal its own. */
 static struct status *add_constraints(struct ddl *d, Sherd__V1__TableDesc *t,
                                       const PgQuery__CreateStmt *s,
                                       struct constraint_list *out_later)
@@ -751,7 +751,7 @@ static struct status *add_constraints(struct ddl *d, Sherd__V1__TableDesc *t,
                 continue;
             }
             absorb_repeats(&all[i], all, n);
-            if (waits || constraint_has(&all[i], MARK_WITHOUT_OVERLAPS)) {
+            if (waits || out_later->n > 0 || constraint_has(&all[i], MARK_WITHOUT_OVERLAPS)) {
                 out_later->v[out_later->n++] = all[i];
             } else {
                 TRY(constraint_from_def(d, t, &all[i]));

@@ -389,6 +389,7 @@ struct wish {
     const char *column, *name; /* name: empty = any */
     bool is_valid, no_inherit;
     bool validates; /* SET NOT NULL and VALIDATE CONSTRAINT take over one that is NOT VALID. */
+    bool is_proof;  /* VALIDATE CONSTRAINT does not make an inherited one the table's own. */
     bool is_new;    /* The parent has not passed it on before. */
 };
 
@@ -437,7 +438,7 @@ static struct status *add(struct ddl *d, const Sherd__V1__TableDesc *old, struct
         TRY(check_mergeable(d, t, column, w, is_named));
     }
     bool had_own = !is_new && w.is_new && not_null_parents(d->catalog, t, w.column) == 1;
-    column->not_null_is_local |= is_named ? is_new || !needs_proof : had_own;
+    column->not_null_is_local |= is_named ? !w.is_proof : had_own;
     w.is_new = is_new;
     TRY(commit_table(d, t));
     w.name = name_of(d, t, column); /* Only now have the other constraints secured theirs. */
@@ -585,7 +586,8 @@ static struct status *drop_command(struct ddl *d, const Sherd__V1__TableDesc *t,
 }
 
 static struct status *validate_command(struct ddl *d, const Sherd__V1__TableDesc *t,
-                                       const Sherd__V1__ColumnDesc *column, bool is_only)
+                                       const Sherd__V1__ColumnDesc *column, bool is_only,
+                                       bool is_proof)
 {
     if (column->not_null) {
         return NULL;
@@ -594,6 +596,7 @@ static struct status *validate_command(struct ddl *d, const Sherd__V1__TableDesc
         return REFUSED("constraint must be validated on child tables too");
     }
     struct wish w = {column->name, "", true, column->not_null_no_inherit, .validates = true};
+    w.is_proof = is_proof;
     return add_command(d, t, w, false);
 }
 
@@ -670,7 +673,7 @@ static struct status *column_command(struct ddl *d, const Sherd__V1__TableDesc *
                    true);
     }
     if (is_only && column_refuses_null(column)) {
-        return validate_command(d, t, column, true);
+        return validate_command(d, t, column, true, false);
     }
     struct wish w = {column->name, "", true, is_only && t->n_heirs > 0, .validates = true};
     return add_command(d, t, w, is_only);
@@ -704,7 +707,7 @@ struct status *not_null_command(struct ddl *d, const Sherd__V1__TableDesc *t,
     case AT(ValidateConstraint):
         column = not_null_meant(d, t, c->name);
         *out_is_done = column != NULL;
-        return *out_is_done ? validate_command(d, t, column, is_only) : NULL;
+        return *out_is_done ? validate_command(d, t, column, is_only, true) : NULL;
     case AT(AlterConstraint):
         if (is_only && is_18(d) && table_is_partitioned(t)) {
             return status_hint(REFUSED("constraint must be altered in child tables too"),

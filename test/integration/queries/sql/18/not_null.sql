@@ -152,3 +152,5 @@ CREATE TABLE giver (a int CONSTRAINT given NOT NULL, b int NOT NULL, c int); CRE
 SELECT conrelid::regclass::text, conname, conkey, conislocal FROM pg_constraint WHERE conrelid IN ('keyed_heir'::regclass, 'liked'::regclass)
 CREATE TABLE no (LIKE giver, CONSTRAINT other NOT NULL a)
 ALTER TABLE giver ADD d int CONSTRAINT given NOT NULL
+ALTER TABLE giver ADD e int, ADD CONSTRAINT late NOT NULL e NOT VALID; ALTER TABLE keyed_heir ALTER e SET NOT NULL; ALTER TABLE giver DROP CONSTRAINT late
+INSERT INTO keyed_heir (a, b, c) VALUES (1, 1, 1)

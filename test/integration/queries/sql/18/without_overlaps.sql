@@ -56,3 +56,4 @@ SELECT x FROM grouped GROUP BY id
 ALTER TABLE grouped DROP CONSTRAINT grouped_pkey
 CREATE TABLE no (r int4range, UNIQUE (U&"r" UESCAPE '!' WITHOUT OVERLAPS))
 CREATE TABLE repeated (a int4range, r int4range, CONSTRAINT once UNIQUE (a, r WITHOUT OVERLAPS), UNIQUE (a, r), PRIMARY KEY (a, r WITHOUT OVERLAPS)); SELECT conname, pg_get_constraintdef(oid) FROM pg_constraint WHERE conrelid = 'repeated'::regclass
+CREATE TABLE both_keys (a int4range, r int4range, UNIQUE (a, r WITHOUT OVERLAPS), UNIQUE (a, r)); SELECT conname, conperiod FROM pg_constraint WHERE conrelid = 'both_keys'::regclass
