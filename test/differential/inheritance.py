@@ -2,6 +2,7 @@
 """Random schema changes and writes on trees of inheritance and of partitions, beside PostgreSQL 18. README.md lists the checks."""
 import argparse
 import collections
+import difflib
 import os
 import random
 import re
@@ -15,6 +16,7 @@ from psycopg2.extensions import cursor
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "integration"))
 from cluster import Cluster  # noqa: E402
 from postgres import Postgres, programs, report_difference  # noqa: E402
+from table_clauses import SETUP, Clauses  # noqa: E402
 
 TABLES = ("t0", "t1", "t2", "t3")
 PARENT = {"t1": "t0", "t2": "t0", "t3": "t1"}
@@ -32,6 +34,24 @@ LINKS = """SELECT inhparent::regclass::text, relname::text FROM pg_inherits JOIN
 STRAY_NOT_NULL = """SELECT 1 FROM pg_attribute JOIN pg_class c ON c.oid = attrelid
     WHERE relnamespace = 'tree'::regnamespace AND relkind = 'r' AND attnum > 0 AND attnotnull
     AND NOT EXISTS (SELECT FROM pg_constraint WHERE conrelid = attrelid AND contype = 'n' AND conkey[1] = attnum)"""
+DEFINITIONS = """SELECT concat_ws(' ', conrelid::regclass, conname, pg_get_constraintdef(oid), convalidated, conenforced,
+        conislocal, coninhcount) FROM pg_constraint WHERE connamespace = 'tree'::regnamespace
+    UNION ALL SELECT concat_ws(' ', attrelid::regclass, attname, atttypid::regtype, attnotnull, attgenerated, attidentity, attislocal,
+        attinhcount, pg_get_expr(adbin, adrelid))
+    FROM pg_class c JOIN pg_attribute ON attrelid = c.oid LEFT JOIN pg_attrdef ON adrelid = attrelid AND adnum = attnum
+    WHERE relnamespace = 'tree'::regnamespace AND relkind IN ('r', 'p') AND attnum > 0 AND NOT attisdropped"""
+# When a partitioned table is attached, PostgreSQL does not give the new parent's identity to the partitions of that table.
+STRAY_IDENTITY = """SELECT 1 FROM pg_inherits JOIN pg_class c ON c.oid = inhrelid JOIN pg_attribute a ON a.attrelid = inhrelid
+    JOIN pg_attribute p ON p.attrelid = inhparent AND p.attname = a.attname WHERE relispartition AND a.attidentity <> p.attidentity"""
+# PostgreSQL can leave a child's NOT NULL unvalidated below a valid one. After DROP COLUMN, it can count a parent that has no constraint.
+STRAY_CONSTRAINT = """SELECT 1 FROM pg_constraint c, LATERAL (
+        SELECT count(*) AS n, bool_or(p.convalidated) AS is_valid FROM pg_inherits JOIN pg_constraint p ON p.conrelid = inhparent
+        WHERE inhrelid = c.conrelid AND p.contype = c.contype AND NOT p.connoinherit AND CASE c.contype WHEN 'c' THEN p.conname = c.conname
+            ELSE replace(pg_get_constraintdef(p.oid), ' NOT VALID', '') = replace(pg_get_constraintdef(c.oid), ' NOT VALID', '')
+        END) above
+    WHERE connamespace = 'tree'::regnamespace AND contype IN ('c', 'n')
+    AND (coninhcount > n OR contype = 'n' AND is_valid AND NOT convalidated)"""
+SKIP_VALUES = "SELECT setval(oid, %s) FROM pg_class WHERE relnamespace = 'tree'::regnamespace AND relkind = 'S'"
 # PostgreSQL checks a unique key after each row, so whether an UPDATE violates one depends on the order of the rows.
 VIOLATIONS = ("23502", "23503", "23514")
 
@@ -204,17 +224,19 @@ def client(program: str, server: cursor, *arguments: str, script: str | None = N
                           text=True, check=False)
 
 
+def load(server: cursor, script: str) -> str:
+    """Replaces the tree by a dump, and returns the error."""
+    done = client("psql", server, "-Xq", "-v", "ON_ERROR_STOP=1", script=f"SET client_min_messages = error; {EMPTY};\n{script}")
+    return done.stderr if done.returncode != 0 else ""
+
+
 def dump_failure(ours: cursor, theirs: cursor) -> str:
     """Some trees of PostgreSQL do not survive its own dump. Those are excused."""
-    def load(script: str) -> str:
-        done = client("psql", theirs, "-Xq", "-v", "ON_ERROR_STOP=1", script=f"SET client_min_messages = error; {EMPTY};\n{script}")
-        return done.stderr if done.returncode != 0 else ""
-
     dump, own = (client("pg_dump", server, "-Ox", "-n", "tree") for server in (ours, theirs))
     if dump.returncode != 0:
         return f"pg_dump fails: {dump.stderr}"
-    error = load(dump.stdout)
-    return f"the dump does not load: {error}" if error and not load(own.stdout) else ""
+    error = load(theirs, dump.stdout)
+    return f"the dump does not load: {error}" if error and not load(theirs, own.stdout) else ""
 
 
 def play(ours: cursor, theirs: cursor, script: Iterator[str], accepted: list[str]) -> str:
@@ -256,11 +278,81 @@ def play(ours: cursor, theirs: cursor, script: Iterator[str], accepted: list[str
     return dump_failure(ours, theirs)
 
 
+def unlike_lines(ours: list[str], theirs: list[str]) -> str:
+    """The entries that only sherd (-) or only PostgreSQL (+) has. The number that makes a generated name unique may differ."""
+    number = r'(?<=_not_null)\d+|(?<=_key)\d+|_?\d+(?="? FOREIGN KEY)'
+    here, there = (sorted(re.sub(number, "", line) for line in lines) for lines in (ours, theirs))
+    return "".join(f"\n{line}" for line in difflib.unified_diff(here, there, n=0, lineterm="") if not line.startswith(("---", "+++", "@@")))
+
+
+def definitions(server: cursor) -> list[str]:
+    return [str(line) for line, in fetch(server, DEFINITIONS)]
+
+
+def dump_text(server: cursor) -> str:
+    done = client("pg_dump", server, "-Ox", "--inserts", "-n", "tree")
+    text = re.sub(r"(?m)^(--.*|\\.*|)\n", "", done.stdout + done.stderr * (done.returncode != 0))
+    text = re.sub(r'CONSTRAINT ("([^"]|"")*_not_null\d*"|\w+_not_null\d*) ', "", text)  # A number decides whether it is printed.
+    return text.replace("MAXVALUE 2147483647", "NO MAXVALUE")  # PostgreSQL spells out the default for an identity from LIKE.
+
+
+def unlike_dumps(ours: cursor, theirs: cursor) -> str:
+    """The dumps must have the same statements, and each server must make the same of the other's."""
+    here, there = dump_text(ours), dump_text(theirs)
+    if difference := unlike_lines(here.split(";\n"), there.split(";\n")):
+        return f"the dumps differ: {difference}"
+    if error := load(theirs, here):
+        return "" if load(theirs, there) else f"PostgreSQL does not load the dump: {error}"
+    if error := load(ours, there):
+        return f"sherd does not load the dump: {error}"
+    difference = unlike_lines(definitions(ours), definitions(theirs))
+    return difference and f"the loaded dumps differ: {difference}"
+
+
+def is_needless_refusal(sql: str, message: str) -> bool:
+    """PostgreSQL compares a new foreign key also with those that the partitions have inherited. And it refuses a primary key
+    for a NOT NULL that the same statement drops."""
+    return "enforceability conflicts" in message or ("cannot create primary key" in message and "drop" in sql.lower())
+
+
+def play_clauses(ours: cursor, theirs: cursor, script: Iterator[str], accepted: list[str], refusals: collections.Counter[str]) -> str:
+    """Like play(), but sherd may accept nothing that PostgreSQL refuses, and all definitions must be equal."""
+    for server in ours, theirs:
+        server.execute(SETUP)
+    for sql in script:
+        theirs.execute("BEGIN")
+        right = attempt(theirs, sql)
+        right = right if right[0] or not (late := attempt(theirs, "SET CONSTRAINTS ALL IMMEDIATE"))[0] else late
+        got = attempt(ours, sql)
+        theirs.execute("ROLLBACK" if got[0] else "COMMIT")
+        if not got[0] and is_needless_refusal(sql, right[1]):
+            return ""  # The trees differ from here on.
+        if got[0].startswith("XX") or (right[0] and not got[0]) or (got[1].startswith("syntax error") and not right[0]):
+            return f"{sql}: sherd {got}, PostgreSQL {right}"
+        if got[0] and not right[0]:
+            refusals[re.sub('".*"', "...", " ".join(got))] += 1
+        if sql.upper().startswith(("INSERT", "UPDATE")):
+            if got[0] and not right[0]:
+                return f"{sql}: only sherd fails with {got}"
+            if got[0]:  # The servers need not have drawn the same number of values.
+                for server in ours, theirs:
+                    server.execute(SKIP_VALUES, (1000 * len(accepted),))
+        if got[0]:
+            continue
+        accepted.append(sql)
+        if difference := unlike_lines(definitions(ours), definitions(theirs)):
+            is_excused = any(fetch(theirs, stray) for stray in (STRAY_IDENTITY, STRAY_NOT_NULL, STRAY_CONSTRAINT))
+            # On a child, PostgreSQL's SET NOT NULL only makes an inherited constraint the child's own, and leaves it NOT VALID.
+            is_excused |= "set" in sql.lower() and valid_not_null(ours) > valid_not_null(theirs)
+            return "" if is_excused else f"the definitions differ: {difference}"
+    return unlike_dumps(ours, theirs)
+
+
 def connect(port: int) -> cursor:
     conn = psycopg2.connect(host="127.0.0.1", port=port, user="sherd", dbname="sherd")
     conn.autocommit = True
     server = conn.cursor()
-    server.execute("CREATE EXTENSION btree_gist; SET search_path = tree")
+    server.execute("CREATE EXTENSION btree_gist; SET search_path = tree, public")
     return server
 
 
@@ -268,18 +360,25 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--seed", type=int, default=1)
     parser.add_argument("--seeds", type=int, default=6)
+    parser.add_argument("--clause-seeds", type=int, default=2)
     parser.add_argument("--steps", type=int, default=50)
     args, different, statements = parser.parse_args(), 0, 0
+    refusals: collections.Counter[str] = collections.Counter()
+    plays = [(args.seed + i, False) for i in range(args.seeds)] + [(args.seed + i, True) for i in range(args.clause_seeds)]
     with Cluster(1, postgres=18) as cluster, Postgres(major=18) as postgres:
         ours, theirs = connect(cluster.port), connect(postgres.port)
-        for seed in range(args.seed, args.seed + args.seeds):
+        for seed, has_clauses in plays:
             accepted: list[str] = []
             for server in ours, theirs:
                 server.execute(START)
-            if difference := play(ours, theirs, Maker(seed).script(args.steps), accepted):
+            difference = (play_clauses(ours, theirs, Clauses(seed).script(args.steps), accepted, refusals) if has_clauses
+                          else play(ours, theirs, Maker(seed).script(args.steps), accepted))
+            if difference:
                 different += report_difference("".join(f"{sql};\n" for sql in accepted) + f"-- seed {seed}: {difference}\n", difference)
             statements += len(accepted)
-    print(f"{args.seeds} seeds, {statements} accepted statements, {different} seeds differ")
+    for refusal, count in refusals.most_common():
+        print(f"only sherd refuses, {count} times: {refusal}")
+    print(f"{len(plays)} seeds, {statements} accepted statements, {different} seeds differ")
     return int(different > 0)
 
 
