@@ -144,7 +144,8 @@ struct rel {
     struct expr ***rows;
     int srf_first;
     bool with_ordinality; /* REL_SRF: the last var counts */
-    bool is_from_item;    /* SRF, SERIES: the calls stand in FROM; JOIN: it is all of a FROM list */
+    bool is_from_item;    /* SRF, SERIES: the calls stand in FROM; JOIN: it is all of a FROM list;
+                           * PROJECT: its query has only a select list, FROM and WHERE */
 
     int nconds;
     struct expr **conds;
