@@ -73,16 +73,23 @@ static struct status *cannot_cast(struct analyzer *z, const struct expr *e, type
     return at(z, status_detail(st, "%s", detail), e->location);
 }
 
-/* In a table's definitions, its whole row is a record. Unlike in ROW(...), the fields have no text of their
- * own (whole_row()). */
-static bool is_whole_row(const struct expr *e)
+/* In a table's definitions, its whole row is a record. It fills the row type of another table by names, since
+ * an ancestor's columns may be in another order. This must not change with ATTACH or DETACH. */
+static bool fills_by_name(const struct analyzer *z, const struct expr *e, type_oid to)
 {
-    return e->kind == EXPR_CALL && e->nargs > 1 && e->args[0]->kind == EXPR_COLUMN &&
-           e->location >= 0 && e->args[0]->location == e->location;
+    const Sherd__V1__TableDesc *table = record_table(z, e);
+    return table != NULL && table->id != type_user_id(to) &&
+           catalog_table_by_id(z->env->catalog, type_user_id(to)) != NULL;
 }
 
-/* The whole row of a table fills the row type of an ancestor by names, since their columns may be in
- * another order. */
+/* Whether e is the whole row of a table whose columns are always the fields of t. */
+static bool follows_type(const struct analyzer *z, const struct expr *e,
+                         const Sherd__V1__TypeDesc *t)
+{
+    const Sherd__V1__TableDesc *table = record_table(z, e);
+    return table != NULL && (table->id == t->id || table->of_type == t->id);
+}
+
 static struct status *match_by_name(struct analyzer *z, const struct expr *e,
                                     const Sherd__V1__TypeDesc *t, struct target_list *io)
 {
@@ -119,10 +126,10 @@ struct status *composite_coerce(struct analyzer *z, struct expr *e, type_oid to,
     struct expr **args = ARENA_ARRAY(z->a, struct expr *, t->n_fields + 1);
     int used = 0;
     row_layouts_note_filled(z, to);
-    if (!is_whole_row(e)) {
-        trace_filled(z, to);
-    } else if (z->table_expr != NULL && z->table_expr->id != t->id) {
+    if (fills_by_name(z, e, to)) {
         TRY(match_by_name(z, e, t, &given));
+    } else if (!follows_type(z, e, t)) {
+        trace_filled(z, to);
     }
     for (size_t i = 0; i < t->n_fields; i++) {
         const Sherd__V1__TypeField *f = t->fields[i];
@@ -217,8 +224,8 @@ struct expr *composite_as_ancestor(struct analyzer *z, struct expr *e, type_oid 
 static bool is_alike(struct analyzer *z, struct expr *record, struct expr *typed)
 {
     struct target_list x = {0}, y = {0};
-    bool is_same = record->type == TYPE_RECORD && record_given(z, record, &x) &&
-                   composite_fields(z, typed, &y) && x.n == y.n;
+    bool is_same = record->type == TYPE_RECORD && !fills_by_name(z, record, typed->type) &&
+                   record_given(z, record, &x) && composite_fields(z, typed, &y) && x.n == y.n;
     for (int i = 0; is_same && i < x.n; i++) {
         is_same = x.exprs[i]->type == TYPE_UNKNOWN || x.exprs[i]->type == y.exprs[i]->type;
     }

@@ -37,10 +37,11 @@ static uint32_t field_collation(const struct query *q, const struct expr *field)
     return collation != COLLATION_CONFLICT ? collation : 0;
 }
 
-static int32_t shape_number(struct analyzer *z, int n, struct expr **fields, const char **names)
+static int32_t shape_number(struct analyzer *z, const Sherd__V1__TableDesc *table, int n,
+                            struct expr **fields, const char **names)
 {
     struct record_shape *s = z->shapes;
-    while (s != NULL && !is_shape(&s->fields, n, fields, names)) {
+    while (s != NULL && (s->table != table || !is_shape(&s->fields, n, fields, names))) {
         s = s->next;
     }
     bool is_new = s == NULL;
@@ -49,7 +50,8 @@ static int32_t shape_number(struct analyzer *z, int n, struct expr **fields, con
         *s = (struct record_shape){z->shapes,
                                    z->shapes != NULL ? z->shapes->number + 1 : 0,
                                    {.n = n, .exprs = fields, .names = names},
-                                   ARENA_ARRAY(z->a, uint32_t, n + 1)};
+                                   ARENA_ARRAY(z->a, uint32_t, n + 1),
+                                   table};
         z->q->shapes = z->shapes = s;
     }
     for (int i = 0; i < n; i++) {
@@ -59,8 +61,8 @@ static int32_t shape_number(struct analyzer *z, int n, struct expr **fields, con
     return s->number;
 }
 
-struct expr *record_make(struct analyzer *z, int n, struct expr **fields, const char **names,
-                         int location)
+struct expr *record_of_table(struct analyzer *z, const Sherd__V1__TableDesc *table, int n,
+                             struct expr **fields, const char **names, int location)
 {
     struct expr **args = ARENA_ARRAY(z->a, struct expr *, n + 1);
     struct buf held = {0};
@@ -72,9 +74,15 @@ struct expr *record_make(struct analyzer *z, int n, struct expr **fields, const 
     buf_deinit(&held);
     struct expr *e = expr_call(z->a, func_by_id(RECORD_MAKE), TYPE_RECORD, n + 1, args);
     e->is_implied = true;
-    e->typmod = shape_number(z, n, args, names);
+    e->typmod = shape_number(z, table, n, args, names);
     e->location = location;
     return e;
+}
+
+struct expr *record_make(struct analyzer *z, int n, struct expr **fields, const char **names,
+                         int location)
+{
+    return record_of_table(z, NULL, n, fields, names, location);
 }
 
 struct status *row_items(struct analyzer *z, struct scope *sc, const PgQuery__RowExpr *r,
@@ -173,12 +181,24 @@ struct expr *row_field(struct analyzer *z, struct expr *row, int ordinal, type_o
     return fold(z, e);
 }
 
-bool record_fields(struct analyzer *z, struct expr *e, struct target_list *out)
+static const struct record_shape *shape_of(const struct analyzer *z, const struct expr *e)
 {
     const struct record_shape *s = e->type == TYPE_RECORD ? z->shapes : NULL;
     while (s != NULL && s->number != e->typmod) {
         s = s->next;
     }
+    return s;
+}
+
+const Sherd__V1__TableDesc *record_table(const struct analyzer *z, const struct expr *e)
+{
+    const struct record_shape *s = shape_of(z, e);
+    return s != NULL ? s->table : NULL;
+}
+
+bool record_fields(struct analyzer *z, struct expr *e, struct target_list *out)
+{
+    const struct record_shape *s = shape_of(z, e);
     if (s == NULL) {
         return composite_fields(z, e, out);
     }

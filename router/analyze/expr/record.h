@@ -12,9 +12,15 @@ struct record_shape {
     int32_t number;
     struct target_list fields; /* of the first record that had it: their types count */
     uint32_t *collations;      /* by field, if all of its records agree on it; else 0 */
+    const Sherd__V1__TableDesc *table; /* whose whole row it is (record_of_table()); or NULL */
 };
 
 /* ---- record.c ---- */
+/* record_make() for the whole row of a table in the table's own definitions. No other record has its shape. */
+struct expr *record_of_table(struct analyzer *z, const Sherd__V1__TableDesc *table, int n,
+                             struct expr **fields, const char **names, int location);
+/* The table if e has the shape of such a record, also behind CASE or COALESCE; else NULL. */
+const Sherd__V1__TableDesc *record_table(const struct analyzer *z, const struct expr *e);
 /* What stands in ROW(...), with t.* spread out. */
 struct status *row_items(struct analyzer *z, struct scope *sc, const PgQuery__RowExpr *r,
                          struct target_list *out) STATUS_MUST_CHECK;

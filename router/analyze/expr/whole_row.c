@@ -111,8 +111,9 @@ struct expr *whole_row(struct analyzer *z, struct scope *sc, struct scope *owner
     }
     uint32_t id = it->table != NULL ? it->table->id : type_user_id(it->row_type);
     const Sherd__V1__TypeDesc *t = catalog_type_by_id(z->env->catalog, id);
-    struct expr *e =
-        t != NULL ? typed_row(z, t, columns, n) : record_make(z, n, columns, all->cols, location);
+    const Sherd__V1__TableDesc *defined = it->rel == NULL ? z->table_expr : NULL;
+    struct expr *e = t != NULL ? typed_row(z, t, columns, n)
+                               : record_of_table(z, defined, n, columns, all->cols, location);
     if (it->outer_side != NULL) {
         struct expr *witness = witness_of(z, it);
         scope_outer(z, sc, owner, witness->index);

@@ -345,9 +345,11 @@ def a_whole_row_fills_its_parents_type_by_name(p):
     p.admin.rows("""CREATE TABLE k (id int, a int, b int) PARTITION BY LIST (id); CREATE TABLE k1 (id int, b int, a int);
         ALTER TABLE k ATTACH PARTITION k1 DEFAULT;
         CREATE FUNCTION ok(r k) RETURNS bool IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN r.a > 0; END';
-        ALTER TABLE k1 ADD CHECK (ok(k1))""")
+        ALTER TABLE k1 ADD CHECK (ok(k1)), ADD CHECK (ok(coalesce(k1, k1))), ADD CHECK (ok(CASE WHEN id <> 0 THEN k1 ELSE k1 END))""")
     inserts = "INSERT INTO k1 (a, id) VALUES (-1, 1)", "INSERT INTO k1 (a, id) VALUES (1, -1)"
-    return [p.admin.ask(sql) for sql in (*inserts, "ALTER TABLE k RENAME b TO c", "ALTER TABLE k ADD d int", *inserts, "TABLE k")]
+    casts = "ALTER TABLE k1 ADD CHECK (ok(k1::k)), ADD CHECK (ok((k1.*)::k)), ADD CHECK ((k1::k).a IS NOT NULL)"
+    return [p.admin.ask(sql) for sql in (*inserts, "ALTER TABLE k RENAME b TO c", "ALTER TABLE k ADD d int", *inserts, casts,
+                                         "INSERT INTO k1 (a, c, id) VALUES (1, -1, 2)", "TABLE k")]
 
 
 def another_database_lets_a_table_change(p):
