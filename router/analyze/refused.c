@@ -190,6 +190,28 @@ struct status *index_verify_equality(const struct catalog *c, const Sherd__V1__T
     return NULL;
 }
 
+static bool is_setting(uint32_t action)
+{
+    return action == 'n' || action == 'd';
+}
+
+struct status *constraint_verify_actions(const Sherd__V1__TableDesc *t,
+                                         const Sherd__V1__ConstraintDesc *k)
+{
+    const char *event = is_setting(k->on_update) || k->on_update == 'c' ? "UPDATE"
+                        : is_setting(k->on_delete)                      ? "DELETE"
+                                                                        : NULL;
+    for (size_t i = 0; event != NULL && i < k->n_ordinals; i++) {
+        if (column_is_generated(t->columns[k->ordinals[i]])) {
+            return status_sql(
+                INVALID, "42601",
+                "invalid ON %s action for foreign key constraint containing generated column",
+                event);
+        }
+    }
+    return NULL;
+}
+
 /* ---- the errors of writes ---- */
 
 bool error_is_of_data(const struct status *st)

@@ -13,6 +13,9 @@ struct status *expr_verify_patterns(struct arena *a, const struct expr *e) STATU
 /* 0A000 for a unique key of citext under a nondeterministic collation, which it would ignore. */
 struct status *index_verify_equality(const struct catalog *c, const Sherd__V1__TableDesc *t,
                                      const Sherd__V1__IndexDesc *ix) STATUS_MUST_CHECK;
+/* 42601 for a foreign key with an action that would write a generated column. */
+struct status *constraint_verify_actions(const Sherd__V1__TableDesc *t,
+                                         const Sherd__V1__ConstraintDesc *k) STATUS_MUST_CHECK;
 
 /* Whether an error is due to definitions and rows, and not to the state of the cluster. */
 bool error_is_of_data(const struct status *st);

@@ -11,6 +11,7 @@
 #include "analyze_limits.h"
 #include "catalog/routine.h"
 #include "analyze/expr/collate.h"
+#include "analyze/expr/comparable.h"
 #include "analyze/expr/record.h"
 #include "analyze/expr/row_address.h"
 #include "rel_facts.h"
@@ -150,6 +151,8 @@ static struct status *order_by(struct select_state *q)
         const PgQuery__SortBy *sb = q->s->sort_clause[i]->sort_by;
         for (size_t k = 0; k < row_width(sb->node); k++) {
             TRY(find_target(q, row_item(sb->node, k), "ORDER BY", &q->sort_targets[q->nsorts]));
+            const struct expr *key = q->t.exprs[q->sort_targets[q->nsorts]];
+            TRY(at(q->z, comparable_check_order(q->z->env, q->z->a, key->type), key->location));
             q->sorts[q->nsorts] = sort_of(sb);
             TRY(sort_using(q->z, sb, &q->sorts[q->nsorts]));
             q->nsorts++;
@@ -894,6 +897,7 @@ static struct status *setop_order(struct analyzer *z, struct scope *sc,
                 "clause.");
         }
         int var = k < 0 ? r->sorts[i].var : out->outs[k];
+        TRY(comparable_check_order(z->env, z->a, z->q->vars[var].type));
         r->sorts[i] = sort_of(sb);
         TRY(sort_using(z, sb, &r->sorts[i]));
         r->sorts[i].var = var;

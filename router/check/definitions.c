@@ -153,6 +153,11 @@ static struct status *see_keys(struct survey *s, const Sherd__V1__TableDesc *t)
         struct definition key = {.table = t, .owner = {OBJECT_INDEX, t->id, t->indexes[i]->oid}};
         TRY(report(s, &key, index_verify_equality(s->x->env.catalog, t, t->indexes[i])));
     }
+    for (size_t i = 0; i < t->n_constraints; i++) {
+        const Sherd__V1__ConstraintDesc *k = t->constraints[i];
+        struct definition key = {.table = t, .owner = {OBJECT_CONSTRAINT, t->id, k->oid}};
+        TRY(report(s, &key, constraint_verify_actions(t, k)));
+    }
     return NULL;
 }
 

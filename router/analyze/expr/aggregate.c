@@ -3,6 +3,7 @@
  * REL_AGG of the block that it belongs to, which may be one further out.
  */
 #include "analyze/analyze.h"
+#include "analyze/refusal.h"
 
 #include "analyze/expr/row_collation.h"
 #include "analyze/rel_facts.h"
@@ -337,6 +338,13 @@ static struct status *check_keys(struct analyzer *z, const struct agg_call *call
     }
     for (int i = 0; call->is_distinct && i < call->nargs; i++) {
         TRY(comparable_check(z->env, z->a, call->args[i]->type, false));
+        if (!type_is_comparable(z->env->catalog, call->args[i]->type, true)) {
+            struct status *st =
+                status_sql(INVALID, "42883", "could not identify an ordering operator for type %s",
+                           type_text(z, call->args[i]->type, -1));
+            st = status_detail(st, "Aggregates with DISTINCT must be able to sort their inputs.");
+            TRY(refuse_use(z->env, st));
+        }
     }
     return NULL;
 }

@@ -17,6 +17,11 @@ bool type_is_comparable(const struct catalog *c, type_oid type, bool is_sorted)
     return type_has_order(type) && !(is_sorted && (element == TYPE_CID || element == TYPE_XID));
 }
 
+bool type_is_key(type_oid type)
+{
+    return type_has_order(type) && type != TYPE_CID && type_element(type) != TYPE_CID;
+}
+
 /* Whether PostgreSQL can hash a type that has an order. */
 // NOLINTNEXTLINE(misc-no-recursion): a type cannot contain itself
 static bool has_hash(const struct plan_env *env, type_oid type)
@@ -72,9 +77,31 @@ struct status *comparable_check(const struct plan_env *env, struct arena *a, typ
                      : st;
 }
 
+struct status *comparable_check_order(const struct plan_env *env, struct arena *a, type_oid type)
+{
+    return type_is_comparable(env->catalog, type, false) ? comparable_check(env, a, type, true)
+                                                         : NULL;
+}
+
+static struct status *check_partitions(const struct plan_env *env, const struct query *q,
+                                       const struct rel *window)
+{
+    for (int i = 0; i < window->nkeys; i++) {
+        if (!type_is_comparable(env->catalog, q->vars[window->keys[i]].type, true)) {
+            struct status *st = status_new(UNSUPPORTED, "could not implement window PARTITION BY");
+            return refuse_use(
+                env, status_detail(st, "Window partitioning columns must be of sortable datatypes."));
+        }
+    }
+    return NULL;
+}
+
 struct status *comparable_check_rel(const struct plan_env *env, struct arena *a,
                                     const struct query *q, const struct rel *r)
 {
+    if (r->kind == REL_WINDOW) {
+        return check_partitions(env, q, r);
+    }
     bool is_set = (r->kind == REL_SETOP || r->kind == REL_RECURSE) && r->setop != SETOP_UNION_ALL;
     int n = r->kind == REL_SORT       ? r->nsorts
             : r->kind == REL_DISTINCT ? r->nkeys
@@ -84,7 +111,9 @@ struct status *comparable_check_rel(const struct plan_env *env, struct arena *a,
         int var = r->kind == REL_SORT       ? r->sorts[i].var
                   : r->kind == REL_DISTINCT ? r->keys[i]
                                             : r->vars[i];
-        TRY(comparable_check(env, a, q->vars[var].type, r->kind == REL_SORT));
+        if (!type_is_comparable(env->catalog, q->vars[var].type, false)) {
+            TRY(comparable_check(env, a, q->vars[var].type, r->kind == REL_SORT));
+        }
         TRY(r->kind == REL_RECURSE ? check_recursion(env, q->vars[var].type) : NULL);
     }
     return NULL;

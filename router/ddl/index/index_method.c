@@ -43,7 +43,7 @@ static const char *stem_of(type_oid type)
 
 static bool has_order_class(struct ddl *d, const char *method, const Sherd__V1__ColumnDesc *c)
 {
-    if (!type_is_comparable(NULL, c->type, strcmp(method, "hash") != 0)) {
+    if (strcmp(method, "hash") == 0 ? !type_has_order(c->type) : !type_is_key(c->type)) {
         return false;
     }
     if (strcmp(method, "btree") == 0 || strcmp(method, "hash") == 0) {

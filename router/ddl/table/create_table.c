@@ -46,7 +46,7 @@ static uint32_t first_index_id(const Sherd__V1__TableDesc *t)
 
 struct status *check_key_type(const Sherd__V1__ColumnDesc *c)
 {
-    if (type_is_comparable(NULL, c->type, true)) {
+    if (type_is_key(c->type)) {
         return NULL;
     }
     return status_hint(
@@ -357,19 +357,6 @@ static struct status *set_columns(struct ddl *d, const Sherd__V1__TableDesc *t,
     return NULL;
 }
 
-/* A generated column can be neither set nor copied from the referenced row. */
-static struct status *refuse_writing_actions(const PgQuery__Constraint *c)
-{
-    const char *event = strchr("cnd", (int)action_of(c->fk_upd_action)) != NULL  ? "UPDATE"
-                        : strchr("nd", (int)action_of(c->fk_del_action)) != NULL ? "DELETE"
-                                                                                 : NULL;
-    return event == NULL ? NULL
-                         : status_sql(INVALID, "42601",
-                                      "invalid ON %s action for foreign key constraint containing "
-                                      "generated column",
-                                      event);
-}
-
 static struct status *foreign_key(struct ddl *d, Sherd__V1__TableDesc *t,
                                   const PgQuery__Constraint *c)
 {
@@ -409,12 +396,14 @@ static struct status *foreign_key(struct ddl *d, Sherd__V1__TableDesc *t,
                               name);
         }
         TRY(col->is_declared_virtual ? virtual_refuse("foreign key constraints") : NULL);
-        TRY(column_is_generated(col) ? refuse_writing_actions(c) : NULL);
         k.ordinals[i] = col->ordinal;
         buf_printf(&names, "%s%s", i > 0 ? "_" : "", name);
     }
     const char *columns = arena_strndup(d->a, names.data, names.len);
     buf_deinit(&names);
+    k.on_delete = action_of(c->fk_del_action);
+    k.on_update = action_of(c->fk_upd_action);
+    TRY(constraint_verify_actions(t, &k));
     if (n != k.n_ref_ordinals) {
         return status_sql(INVALID, "42830",
                           "number of referencing and referenced columns for foreign key disagree");
@@ -440,8 +429,6 @@ static struct status *foreign_key(struct ddl *d, Sherd__V1__TableDesc *t,
     out->name = arena_strdup(d->a, k.name);
     TRY(constraint_name_free(t, out));
     out->ref_table_id = ref->id;
-    out->on_delete = action_of(c->fk_del_action);
-    out->on_update = action_of(c->fk_upd_action);
     constraint_enforcement(c, out);
     out->deferral = constraint_deferral(c);
     out->match_full = c->fk_matchtype != NULL && c->fk_matchtype[0] == 'f';

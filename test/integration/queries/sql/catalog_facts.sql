@@ -79,7 +79,13 @@ CREATE INDEX ON journal (command)
 CREATE INDEX ON journal USING brin (command)
 ALTER TABLE journal ADD UNIQUE (command)
 CREATE TABLE by_command (command cid PRIMARY KEY)
-CREATE TABLE by_transaction (writer xid PRIMARY KEY)
+SELECT DISTINCT ON (command) command FROM journal
+SELECT DISTINCT ON (id, xmin) id FROM journal ORDER BY id DESC LIMIT 1
+SELECT DISTINCT ON (xmin) id FROM journal ORDER BY xmin
+SELECT count(*) > 0 FROM (SELECT DISTINCT ON (transactionid) pid FROM pg_locks UNION ALL SELECT 1) x
+SELECT count(*) OVER (PARTITION BY xmin) FROM journal
+SELECT count(DISTINCT xmin) FROM journal
+SELECT xmin FROM journal UNION SELECT '7' ORDER BY 1
 SELECT id FROM journal ORDER BY xmin
 SELECT count(*) > 0 FROM (SELECT DISTINCT xmin FROM journal) x
 CREATE INDEX ON journal USING hash (command)
