@@ -11,6 +11,7 @@
 
 #include "catalog/derived/identity_column.h"
 #include "catalog/names.h"
+#include "ddl/access/permit.h"
 #include "ddl/literals.h"
 #include "ddl/trigger/event_trigger.h"
 #include "ddl/type/row_type.h"
@@ -344,6 +345,13 @@ struct status *alter_drop_column(struct ddl *d, const Sherd__V1__TableDesc *old,
     return drop_column_in(d, all, n, c);
 }
 
+static bool is_alter_only(const struct ddl *d)
+{
+    const PgQuery__Node *n = d->permit != NULL ? d->permit->node : NULL;
+    return n != NULL && n->node_case == PG_QUERY__NODE__NODE_ALTER_TABLE_STMT &&
+           !n->alter_table_stmt->relation->inh;
+}
+
 struct status *alter_default(struct ddl *d, const Sherd__V1__TableDesc *old,
                              const PgQuery__AlterTableCmd *c)
 {
@@ -351,9 +359,9 @@ struct status *alter_default(struct ddl *d, const Sherd__V1__TableDesc *old,
     if (was == NULL) {
         return no_column(old, c->name);
     }
-    /* As 17, a dump may give a partition the default that it uses as 15. */
-    bool is_18 = env_postgres_version(&d->x->env) >= 18;
-    if ((is_18 ? identity_column(&d->x->env, old, was) : was)->identity != 0) {
+    /* A dump, which writes ONLY, may give a partition the default that it uses as 15. */
+    bool is_strict = env_postgres_version(&d->x->env) >= 18 && !is_alter_only(d);
+    if ((is_strict ? identity_column(&d->x->env, old, was) : was)->identity != 0) {
         struct status *st = is_a(old, was, "an identity column");
         return c->def != NULL ? st
                               : status_hint(st, "Use ALTER TABLE ... ALTER COLUMN ... DROP "
