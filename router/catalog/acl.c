@@ -2,6 +2,7 @@
 #include "acl.h"
 
 #include "builtin_ids.h"
+#include "catalog/derived/closed_functions.h"
 #include "search_objects.h"
 #include "names.h"
 #include "routine.h"
@@ -129,7 +130,7 @@ struct acl_object acl_of_column(const struct acl_object *table, uint32_t attnum)
 struct acl_object acl_of_system(uint32_t database, const struct system_table *t)
 {
     /* These show passwords' verifiers, values of anybody's rows, or the whole cluster's activity.
-     * Those of configuration files are empty, and closed as in PostgreSQL. */
+     * Those of configuration files, shared memory and I/O are empty, and closed as in PostgreSQL. */
     static const struct {
         const char *name;
         uint32_t reader;
@@ -140,6 +141,9 @@ struct acl_object acl_of_system(uint32_t database, const struct system_table *t)
                   {"pg_statistic", ROLE_FIRST},
                   {"pg_largeobject", ROLE_FIRST},
                   {"pg_user_mapping", ROLE_FIRST},
+                  {"pg_aios", ROLE_READ_ALL_STATS},
+                  {"pg_shmem_allocations", ROLE_READ_ALL_STATS},
+                  {"pg_shmem_allocations_numa", ROLE_READ_ALL_STATS},
                   {"sherd_lock_waits", ROLE_READ_ALL_STATS},
                   {"sherd_rescued_shards", ROLE_READ_ALL_STATS},
                   {"sherd_shard_load", ROLE_READ_ALL_STATS},
@@ -238,6 +242,10 @@ struct acl_object acl_of(const struct catalog *c, uint32_t database, uint32_t ki
 
 static int built_in(const struct acl_object *o, struct acl_item out[BUILT_IN_MAX])
 {
+    if (o->id.kind == ACL_FUNCTION && function_starts_closed(o->id.object)) {
+        out[0] = (struct acl_item){o->owner, o->owner, RIGHT_EXECUTE, 0};
+        return 1;
+    }
     int n = acl_built_in(o->id.kind, o->owner, out);
     if (o->open != 0 && o->open_to != o->owner) {
         out[n++] = (struct acl_item){o->open_to, o->owner, o->open, 0};

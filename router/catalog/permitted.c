@@ -2,6 +2,7 @@
 #include "permitted.h"
 
 #include "acl.h"
+#include "catalog/derived/closed_functions.h"
 
 #include "base/scoped.h"
 #include "sql/extension.h"
@@ -80,9 +81,8 @@ bool function_needs_execute(const struct plan_env *env, uint32_t oid)
 static struct status *check_calls(const struct plan_env *env, const struct expr *e)
 {
     uint32_t oid = expr_function_oid(e);
-    struct access_id list = {ACL_FUNCTION, oid, 0, env->database_id};
-    /* A built-in function without a list of privileges is open to all. */
-    if (oid != 0 && (oid >= OID_FIRST_OF_USERS || catalog_access(env->catalog, list) != NULL) &&
+    if (oid != 0 &&
+        (oid >= OID_FIRST_OF_USERS || !function_is_open(env->catalog, env->database_id, oid)) &&
         function_needs_execute(env, oid)) {
         TRY(acl_need_on(env_user(env), ACL_FUNCTION, oid, RIGHT_EXECUTE));
     }

@@ -2,6 +2,7 @@
 #include "routine_uses.h"
 
 #include "acl.h"
+#include "catalog/derived/closed_functions.h"
 #include "search_objects.h"
 
 struct routine_uses *routine_uses_create(const struct plan_env *env, struct arena *a)
@@ -72,7 +73,7 @@ void routine_uses_right(const struct plan_env *env, uint32_t oid)
 
 static bool is_open(const struct routine_uses *u, const struct catalog *c, uint32_t oid)
 {
-    return catalog_access(c, (struct access_id){ACL_FUNCTION, oid, 0, u->database}) == NULL;
+    return function_is_open(c, u->database, oid);
 }
 
 void routine_uses_operator(const struct plan_env *env, uint32_t oid)
