@@ -684,14 +684,16 @@ static struct status *fn_relation_size(struct call *q)
         (r.index != NULL && wants_indexes) || !(is_logical || slice_eq(fork, slice_str("main")))) {
         return fn_zero(q);
     }
-    if (r.index == NULL && (is_logical || strcmp(q->fn->name, "pg_total_relation_size") == 0)) {
+    if (r.index == NULL && is_logical) {
         return size_of(q, r.table->id, 0, is_logical);
     }
     struct stored_parts parts;
     TRY(stored_parts(q->f, &q->x->env, r.table, r.index != NULL ? r.index->oid : 0, is_logical,
                      &parts));
+    bool wants_all = strcmp(q->fn->name, "pg_total_relation_size") == 0;
     *q->out = datum_int(r.index != NULL ? parts.one_index
                         : wants_indexes ? parts.indexes
+                        : wants_all     ? parts.rows + parts.indexes
                                         : parts.rows);
     return NULL;
 }

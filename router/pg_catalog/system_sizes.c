@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "base/scoped.h"
+#include "catalog/vector_index.h"
 #include "metadata/bases.h"
 #include "metadata/table_ids.h"
 #include "router_internal.h"
@@ -142,42 +143,23 @@ static double bytes_of(const struct table_size *t, bool is_logical)
     return is_logical ? t->logical : t->on_disk;
 }
 
-/* Shards get little time to answer, so that sizes can be listed during an outage. */
-struct look {
-    uint64_t outer_deadline, limit;
-};
-
-/* False if no shard is to be asked now. Otherwise look_end() must follow. */
-static bool look_begin(struct fiber *f, struct router *r, struct look *out)
-{
-    uint64_t now = loop_clock_ns(r->loop), outer = fiber_deadline(f);
-    if (now < r->table_sizes->rest_ns) {
-        return false;
-    }
-    *out = (struct look){.outer_deadline = outer, .limit = now + ms_to_ns(LOOK_MS)};
-    fiber_set_deadline(f, outer != 0 && outer < out->limit ? outer : out->limit);
-    return true;
-}
-
-/* Takes the outcome of the calls, and tells whether they have succeeded. */
-static bool look_end(struct fiber *f, struct router *r, const struct look *l, struct status *st)
-{
-    bool has_failed = status_consume(st);
-    fiber_set_deadline(f, l->outer_deadline);
-    if (has_failed && loop_clock_ns(r->loop) >= l->limit) {
-        r->table_sizes->rest_ns = loop_clock_ns(r->loop) + ms_to_ns(REST_MS);
-    }
-    return !has_failed;
-}
-
+/* False if the shards do not answer soon, so that sizes can be listed during an outage. */
 static bool is_known_empty(struct fiber *f, const struct plan_env *env, uint32_t table_id)
 {
     struct router *r = env->router;
     const Sherd__V1__TableDesc *t = catalog_table_by_id(env->catalog, table_id);
-    struct look l;
+    if (t == NULL || loop_clock_ns(r->loop) < r->table_sizes->rest_ns) {
+        return false;
+    }
     bool is_empty = false;
-    return t != NULL && look_begin(f, r, &l) &&
-           look_end(f, r, &l, live_size_is_zero(f, r, t, &is_empty)) && is_empty;
+    uint64_t outer = fiber_deadline(f), limit = loop_clock_ns(r->loop) + ms_to_ns(LOOK_MS);
+    fiber_set_deadline(f, outer != 0 && outer < limit ? outer : limit);
+    bool has_failed = status_consume(live_size_is_zero(f, r, t, &is_empty));
+    fiber_set_deadline(f, outer);
+    if (has_failed && loop_clock_ns(r->loop) >= limit) {
+        r->table_sizes->rest_ns = loop_clock_ns(r->loop) + ms_to_ns(REST_MS);
+    }
+    return is_empty;
 }
 
 struct status *stored_bytes(struct fiber *f, const struct plan_env *env, uint32_t table_id,
@@ -208,7 +190,9 @@ struct status *stored_bytes(struct fiber *f, const struct plan_env *env, uint32_
 
 /* Bytes of the formats in sql/codec.h. */
 enum { KEY_PREFIX_BYTES = 8, KEY_NUMBER_BYTES = 9, KEY_TEXT_OVERHEAD = 2, ROW_OVERHEAD = 7 };
-enum { VALUE_BYTES_GUESS = 32 };
+enum { PAGE_BYTES = 8192 };
+/* What statistics do not tell. A partial index is taken to have one row in three. */
+enum { VALUE_BYTES_GUESS = 32, TERM_BYTES_GUESS = 8, PARTIAL_ROWS_GUESS = 3 };
 
 static double value_bytes(const struct table_stats *s, const Sherd__V1__ColumnDesc *c)
 {
@@ -248,18 +232,22 @@ static double entry_bytes(const struct table_stats *s, const Sherd__V1__TableDes
     return bytes;
 }
 
-/* The index's bytes for each row of the table. Statistics do not tell how many entries a partial or
- * inverted index has, so its shards are asked. */
-static double index_weight(struct fiber *f, struct router *r, struct stats_view v,
-                           const Sherd__V1__TableDesc *t, const Sherd__V1__IndexDesc *ix)
+/* The index's bytes for each row of the table. It reads no rows, since it runs for each index of a list, and
+ * for roles that may not see them. */
+static double index_weight(const struct table_stats *s, const Sherd__V1__TableDesc *t,
+                           const Sherd__V1__IndexDesc *ix)
 {
-    struct look l;
-    uint64_t bytes = 0;
-    if ((ix->inverted || index_is_partial(ix)) && v.stats != NULL && v.rows >= 1 &&
-        look_begin(f, r, &l) && look_end(f, r, &l, live_size_of_index(f, r, t, ix, &bytes))) {
-        return (double)bytes / v.rows;
+    double bytes = entry_bytes(s, t, ix);
+    if (ix->inverted && !index_is_vector(ix)) { /* Each term repeats the rest of the entry. */
+        double terms = key_bytes(s, t, ix);
+        bytes = terms + (bytes - terms) * terms / TERM_BYTES_GUESS;
     }
-    return entry_bytes(v.stats, t, ix);
+    return index_is_partial(ix) ? bytes / PARTIAL_ROWS_GUESS : bytes;
+}
+
+static int64_t whole_pages(double bytes)
+{
+    return (int64_t)ceil(bytes / PAGE_BYTES) * PAGE_BYTES;
 }
 
 struct status *stored_parts(struct fiber *f, const struct plan_env *env,
@@ -270,21 +258,21 @@ struct status *stored_parts(struct fiber *f, const struct plan_env *env,
     *out = (struct stored_parts){};
     int64_t total = 0;
     TRY(stored_bytes(f, env, t->id, 0, is_logical, &total));
-    struct stats_view v = stats_of(env->router, t, a);
-    double *weights = ARENA_ARRAY(a, double, t->n_indexes + 1);
-    double sum = ROW_OVERHEAD;
+    const struct table_stats *stats = stats_of(env->router, t, a).stats;
+    double rows = ROW_OVERHEAD, indexes = 0;
     for (size_t i = 0; i < t->n_columns; i++) {
-        sum += column_is_visible(t, t->columns[i]) ? value_bytes(v.stats, t->columns[i]) : 0;
+        rows += column_is_visible(t, t->columns[i]) ? value_bytes(stats, t->columns[i]) : 0;
     }
     for (size_t i = 0; i < t->n_indexes; i++) {
-        weights[i] = index_weight(f, env->router, v, t, t->indexes[i]);
-        sum += weights[i];
+        *(index_is_visible(t, t->indexes[i]) ? &indexes : &rows) +=
+            index_weight(stats, t, t->indexes[i]);
     }
+    double sum = rows + indexes;
     for (size_t i = 0; i < t->n_indexes; i++) {
-        int64_t bytes = (int64_t)((double)total * weights[i] / sum);
+        int64_t bytes = whole_pages((double)total * (index_weight(stats, t, t->indexes[i]) / sum));
         out->indexes += index_is_visible(t, t->indexes[i]) ? bytes : 0;
         out->one_index += t->indexes[i]->oid == index_oid ? bytes : 0;
     }
-    out->rows = total - out->indexes;
-    return fiber_check(f);
+    out->rows = whole_pages((double)total * (rows / sum));
+    return NULL;
 }

@@ -21,7 +21,7 @@ struct stored_parts {
 };
 
 /* Divides stored_bytes() of a table among its rows and its indexes, in proportion to their estimated
- * sizes before compression. index_oid may be 0. */
+ * sizes before compression. Each part is rounded up to whole pages. index_oid may be 0. */
 struct status *stored_parts(struct fiber *f, const struct plan_env *env,
                             const Sherd__V1__TableDesc *t, uint32_t index_oid, bool is_logical,
                             struct stored_parts *out) STATUS_MUST_CHECK;

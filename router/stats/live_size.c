@@ -95,23 +95,16 @@ static struct status *add_range(struct fiber *f, struct count *x, const struct k
     return NULL;
 }
 
-static struct status *add_index(struct fiber *f, struct count *x, const Sherd__V1__TableDesc *t,
-                                const Sherd__V1__IndexDesc *ix)
-{
-    SCOPED_ARENA(a);
-    int n = 0;
-    const struct key_span *ranges = index_spans(a, t, ix, &n);
-    for (int i = 0; i < n; i++) {
-        TRY(add_range(f, x, &ranges[i]));
-    }
-    return NULL;
-}
-
 static struct status *add_table(struct fiber *f, struct count *x, const Sherd__V1__TableDesc *t,
                                 size_t indexes)
 {
+    SCOPED_ARENA(a);
     for (size_t k = 0; k < indexes; k++) { /* Truncated rows lie under other ids. */
-        TRY(add_index(f, x, t, t->indexes[k]));
+        int n = 0;
+        const struct key_span *ranges = index_spans(a, t, t->indexes[k], &n);
+        for (int i = 0; i < n; i++) {
+            TRY(add_range(f, x, &ranges[i]));
+        }
     }
     return NULL;
 }
@@ -131,15 +124,6 @@ struct status *live_size_of_rows(struct fiber *f, struct router *r, const Sherd_
     struct count x = {.router = r, .fragment = {.table_id = t->id, .limit = -1}};
     TRY(add_table(f, &x, t, 1));
     *out_rows = (uint64_t)x.keys;
-    *out_bytes = (uint64_t)x.bytes;
-    return NULL;
-}
-
-struct status *live_size_of_index(struct fiber *f, struct router *r, const Sherd__V1__TableDesc *t,
-                                  const Sherd__V1__IndexDesc *ix, uint64_t *out_bytes)
-{
-    struct count x = {.router = r, .fragment = {.table_id = t->id, .limit = -1}};
-    TRY(add_index(f, &x, t, ix));
     *out_bytes = (uint64_t)x.bytes;
     return NULL;
 }

@@ -11,10 +11,6 @@ struct status *live_size_of(struct fiber *f, struct router *r, const Sherd__V1__
 /* The same for its rows alone, and their number. */
 struct status *live_size_of_rows(struct fiber *f, struct router *r, const Sherd__V1__TableDesc *t,
                                  uint64_t *out_rows, uint64_t *out_bytes) STATUS_MUST_CHECK;
-/* The same for the entries of one index. */
-struct status *live_size_of_index(struct fiber *f, struct router *r, const Sherd__V1__TableDesc *t,
-                                  const Sherd__V1__IndexDesc *ix,
-                                  uint64_t *out_bytes) STATUS_MUST_CHECK;
 /* Whether it has no committed rows. The cost is one page of rows at most, and a call for each shard before it. */
 struct status *live_size_is_zero(struct fiber *f, struct router *r, const Sherd__V1__TableDesc *t,
                                  bool *out) STATUS_MUST_CHECK;

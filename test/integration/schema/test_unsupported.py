@@ -151,6 +151,15 @@ def gaps_name_a_way_out(c):
         expect("to_jsonb" in error_of(w, "CREATE TABLE activity (a pg_stat_activity)")["H"], "the hint is missing")
 
 
+def an_xid_can_be_a_key(c):
+    """PostgreSQL refuses this, but earlier releases have stored such tables."""
+    with session(c.port) as w:
+        w.rows("CREATE TABLE writers (x xid PRIMARY KEY, n int); CREATE INDEX ON writers (n, x); INSERT INTO writers VALUES ('5', 1)")
+        w.rows("ALTER TABLE writers ALTER n TYPE bigint; CREATE TABLE more_writers (LIKE writers INCLUDING ALL)")
+        same(error_of(w, "INSERT INTO writers VALUES ('5', 2)")["C"], "23505")
+        same(error_of(w, "SELECT n FROM writers ORDER BY x")["C"], "42883")
+
+
 def small_shards_have_a_size(c):
     with session(c.port) as w:
         w.rows("CREATE TABLE unreported (n int) PARTITION BY LIST (n); CREATE TABLE part PARTITION OF unreported DEFAULT")
@@ -169,16 +178,20 @@ def indexes_have_a_part_of_the_size(c):
         w.rows("INSERT INTO sized SELECT i, i, repeat(md5(i::text), 4), ARRAY(SELECT generate_series(i, i + 19)) "
                "FROM generate_series(1, 1000) i")
         w.rows("ANALYZE sized")
-        await_that(lambda: int(value(w, "SELECT pg_total_relation_size('sized')")) > 8192, "the table has a size")
+        await_that(lambda: int(value(w, "SELECT pg_table_size('sized')")) > 8192, "the table has a size")
 
         def adds_up():  # A heartbeat may change the sizes in the middle of the query.
             return value(w, "SELECT pg_indexes_size('sized') = sum(pg_relation_size(indexrelid)) AND pg_total_relation_size('sized') = "
                             "pg_table_size('sized') + pg_indexes_size('sized') FROM pg_index WHERE indrelid = 'sized'::regclass") == "t"
         await_that(adds_up, "the parts add up")
         w.rows("CREATE INDEX terms ON sized USING gin (tags)")
-        ranked = w.rows("SELECT indexrelid::regclass FROM pg_index WHERE indrelid = 'sized'::regclass AND pg_relation_size(indexrelid) > 0 "
-                        "ORDER BY pg_relation_size(indexrelid)")
-        same([name for name, in ranked], ["rare", "sized_pkey", "narrow", "wide", "terms"])
+
+        def are_ranked():
+            key, narrow, rare, wide, terms = sizes = [int(value(w, f"SELECT pg_relation_size('{name}')"))
+                                                      for name in ("sized_pkey", "narrow", "rare", "wide", "terms")]
+            expect(all(size > 0 and size % 8192 == 0 for size in sizes), f"no whole pages: {sizes}")
+            return key <= narrow <= rare <= wide <= terms and key < terms
+        await_that(are_ranked, "the indexes are ranked by their entries")
         same(value(w, "SELECT pg_indexes_size('wide')"), "0")
 
 
@@ -226,6 +239,7 @@ def newer_functions_have_postgresqls_results(c):
 def privileges_are_the_callers(c):
     with session(c.port) as w:
         w.rows("CREATE ROLE plain LOGIN; CREATE ROLE monitor LOGIN IN ROLE pg_monitor; CREATE TABLE secret (n int)")
+        w.rows("GRANT EXECUTE ON FUNCTION pg_stat_file(text, bool) TO plain")
         folder = value(w, "SHOW data_directory")
         expect(os.path.exists(f"{folder}/identity"), folder)
     with session(c.port, user="monitor") as w:
@@ -233,8 +247,11 @@ def privileges_are_the_callers(c):
     with session(c.port, user="plain") as w:
         for sql in ("SHOW data_directory", "SELECT current_setting('DATA_directory', true)", "SELECT xmin FROM pg_authid",
                     "SELECT table_to_xml('secret', true, true, '')", "SELECT query_to_xml('TABLE secret', true, true, '')",
-                    "SELECT pg_stat_reset_single_table_counters('secret'::regclass)", "TABLE pg_file_settings"):
+                    "SELECT pg_stat_reset_single_table_counters('secret'::regclass)", "TABLE pg_file_settings",
+                    "TABLE pg_shmem_allocations", "SELECT pg_ls_dir('pg_wal')", "SELECT * FROM pg_ls_dir('x', true, true)",
+                    "SELECT pg_stat_file('x')"):
             same(error_of(w, sql)["C"], "42501")
+        same(value(w, "SELECT (pg_stat_file('x', true)).size"), None)
         expect(folder not in str(w.rows("SHOW ALL") + w.rows("TABLE pg_settings")), "a path is shown")
         same(error_of(w, "SELECT age(xmin) FROM pg_class")["C"], "0A000")
 
@@ -267,7 +284,7 @@ def xml_is_bounded(c):
 
 CASES = (the_list_is_exact, names_of_users_go_first, databases_count_what_happens, privileges_are_the_callers, xml_reads_nothing_else,
          xml_is_bounded, gaps_name_a_way_out, small_shards_have_a_size, indexes_have_a_part_of_the_size, new_rows_show_no_bloat,
-         no_file_is_seen, newer_functions_have_postgresqls_results)
+         no_file_is_seen, newer_functions_have_postgresqls_results, an_xid_can_be_a_key)
 
 if __name__ == "__main__":
     os.environ["SHERDD_SQL_SESSION_MEMORY_MB"] = "48"
