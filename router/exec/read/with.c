@@ -4,10 +4,11 @@
  * The rows are kept as they come, and each reader has its own place in them. They are computed only
  * as far as somebody reads, so a LIMIT ends a recursion that has no end of its own. A statement that
  * writes computes them all at once, so that it can send its writes while it still reads. It does neither
- * if further rows could mean further calls or locks (ctes_are_lazy()).
+ * if unread rows would have side effects or take locks (ctes_are_lazy()).
  *
  * A reader that runs for each outer row and compares columns with that row's finds its rows by a hash
- * table, once all are there. For its sake they stay in memory; else they may go to a temporary file.
+ * table of those that are there, and then reads on. For its sake they stay in memory; else they may go
+ * to a temporary file.
  */
 #include "exec/exec.h"
 
@@ -24,6 +25,8 @@ struct with_index {
     struct with_index *next;
     const struct pnode *reader;
     struct row_table table; /* of rows without values; count: the number in the list */
+    struct row **lasts;     /* of each chain, which is in the order of the rows */
+    int nrows;              /* so many of the list's first rows are in the table */
 };
 
 struct with_rows {
@@ -43,6 +46,7 @@ struct with_reader {
     const int64_t *demand;   /* or NULL */
     const struct row *match; /* with an index: the next candidate */
     uint64_t hash;
+    int at; /* with an index: the next row that was not in it */
 };
 
 static struct status *compute_more(struct fiber *f, struct with_rows *w)
@@ -59,14 +63,37 @@ static struct status *compute_more(struct fiber *f, struct with_rows *w)
     return NULL;
 }
 
+static struct status *compute_for(struct fiber *f, const struct with_reader *o)
+{
+    o->w->demand = o->demand != NULL ? *o->demand : INT64_MAX;
+    return compute_more(f, o->w);
+}
+
 static struct status *read_all(struct fiber *f, struct op_base *base, struct batch **out)
 {
     struct with_reader *o = (struct with_reader *)base;
     TRY(op_next(f, base->inputs[0], out));
     while (*out == NULL && o->w->source != NULL) {
-        o->w->demand = o->demand != NULL ? *o->demand : INT64_MAX;
-        TRY(compute_more(f, o->w));
+        TRY(compute_for(f, o));
         TRY(op_next(f, base->inputs[0], out));
+    }
+    return NULL;
+}
+
+/* The rows that come after those of the index, whether they match or not. */
+static struct status *read_rest(struct fiber *f, struct with_reader *o, struct batch **out)
+{
+    const struct row_list *rows = &o->w->rows;
+    while (o->at == rows->n && o->w->source != NULL) {
+        TRY(compute_for(f, o));
+    }
+    int n = rows->n - o->at < BATCH_ROWS ? rows->n - o->at : BATCH_ROWS;
+    struct batch *b = *out =
+        n == 0 ? NULL : batch_create(op_scratch(&o->base), o->base.op.ncols, o->base.op.types, n);
+    for (; b != NULL && b->nrows < n; b->nrows++, o->at++) {
+        for (int c = 0; c < b->ncols; c++) {
+            b->cols[c][b->nrows] = rows->v[o->at]->v[c];
+        }
     }
     return NULL;
 }
@@ -79,9 +106,12 @@ static struct status *read_matches(struct fiber *f, struct op_base *base, struct
     for (const struct row *m = o->match; m != NULL && n < BATCH_ROWS; m = m->next) {
         n += m->hash == o->hash;
     }
-    struct batch *b = *out =
-        n == 0 ? NULL : batch_create(op_scratch(base), base->op.ncols, base->op.types, n);
-    for (; b != NULL && b->nrows < n; o->match = o->match->next) {
+    if (n == 0) {
+        o->match = NULL;
+        return read_rest(f, o, out);
+    }
+    struct batch *b = *out = batch_create(op_scratch(base), base->op.ncols, base->op.types, n);
+    for (; b->nrows < n; o->match = o->match->next) {
         const struct row *from = o->w->rows.v[o->match->count];
         for (int c = 0; c < b->ncols; c++) {
             b->cols[c][b->nrows] = from->v[c];
@@ -91,28 +121,35 @@ static struct status *read_matches(struct fiber *f, struct op_base *base, struct
     return NULL;
 }
 
-/* Filled from the end and never grown, so that each chain is in the order of the rows. */
-static struct status *index_fill(struct run *r, const struct row_list *rows, struct with_index *x)
+/* Adds the rows that are new. A table that is too small for them is replaced. */
+static struct status *index_fill(const struct with_reader *o, struct arena *a, struct with_index *x)
 {
-    size_t size = 16;
-    while (size < (size_t)rows->n) {
-        size *= 2;
-    }
-    TRY(arena_reserve(r->arena, size * (sizeof(struct row *) + sizeof(struct row))));
-    x->table.buckets = ARENA_ARRAY(r->arena, struct row *, size);
-    x->table.mask = (uint32_t)(size - 1);
-    const struct pnode *n = x->reader;
-    struct batch *one = batch_shell(r->arena, n->ncols, n->types, 1);
-    for (int i = rows->n - 1; i >= 0; i--) {
-        TRY(i % BATCH_ROWS == 0 ? turn_share(r->f) : NULL);
-        for (int k = 0; k < n->nkeys; k++) {
-            one->cols[n->left_keys[k]] = &rows->v[i]->v[n->left_keys[k]];
+    const struct row_list *rows = &o->w->rows;
+    struct arena *kept = o->w->arena;
+    if (x->lasts == NULL || (size_t)rows->n > (size_t)x->table.mask + 1) {
+        size_t size = 16;
+        while (size < (size_t)rows->n) {
+            size *= 2;
         }
-        struct row *row = ARENA_NEW(r->arena, struct row);
+        TRY(arena_reserve(kept, size * (2 * sizeof(struct row *) + sizeof(struct row))));
+        x->table.buckets = ARENA_ARRAY(kept, struct row *, size);
+        x->table.mask = (uint32_t)(size - 1);
+        x->lasts = ARENA_ARRAY(kept, struct row *, size);
+        x->nrows = 0;
+    }
+    const struct pnode *n = x->reader;
+    struct batch *one = x->nrows < rows->n ? batch_shell(a, n->ncols, n->types, 1) : NULL;
+    for (; x->nrows < rows->n; x->nrows++) {
+        TRY(x->nrows % BATCH_ROWS == 0 ? turn_share(o->r->f) : NULL);
+        for (int k = 0; k < n->nkeys; k++) {
+            one->cols[n->left_keys[k]] = &rows->v[x->nrows]->v[n->left_keys[k]];
+        }
+        struct row *row = ARENA_NEW(kept, struct row);
         row->hash = row_hash_batch(one, 0, n->left_keys, n->nkeys);
-        row->count = i;
-        row->next = row_table_chain(&x->table, row->hash);
-        x->table.buckets[row->hash & x->table.mask] = row;
+        row->count = x->nrows;
+        size_t chain = row->hash & x->table.mask;
+        *(x->lasts[chain] != NULL ? &x->lasts[chain]->next : &x->table.buckets[chain]) = row;
+        x->lasts[chain] = row;
     }
     return NULL;
 }
@@ -124,11 +161,12 @@ static struct status *find_matches(struct with_reader *o, struct arena *a, const
         x = x->next;
     }
     if (x == NULL) {
-        x = ARENA_NEW(o->r->arena, struct with_index);
+        x = ARENA_NEW(o->w->arena, struct with_index);
         *x = (struct with_index){.next = o->w->indexes, .reader = n};
-        TRY(index_fill(o->r, &o->w->rows, x));
         o->w->indexes = x;
     }
+    TRY(index_fill(o, a, x));
+    o->at = x->nrows;
     struct batch *key = batch_create(a, n->ncols, n->types, 1);
     for (int i = 0; i < n->nkeys; i++) {
         TRY(expr_eval_const(&o->r->eval, n->exprs[i], key->cols[n->left_keys[i]]));
@@ -194,7 +232,7 @@ struct status *op_cte(struct run *r, struct arena *a, const struct pnode *n, str
     }
     TRY(r->closes_ctes ? NULL : compute_all(r->f, w));
     r->ctes[n->cte->id] = w;
-    bool is_indexed = n->nkeys > 0 && w->source == NULL && w->rows.tape == NULL;
+    bool is_indexed = n->nkeys > 0 && w->rows.tape == NULL;
     struct with_reader *o =
         op_alloc(a, sizeof(*o), n->ncols, n->types, is_indexed ? read_matches : read_all);
     o->r = r;
