@@ -311,17 +311,19 @@ bool write_is_stateful(const struct plan_write *w)
     return is;
 }
 
-/* ---- what runs only when it is needed ---- */
-
-bool ctes_are_lazy(const struct query *q)
+static void note_subselect(void *found, const struct expr *e)
 {
-    for (int i = 0; i < q->nctes; i++) {
-        if (q->ctes[i]->plan != NULL && q->ctes[i]->dml == NULL && q->ctes[i]->may_differ) {
-            return may_leave_ctes_unread(q);
-        }
-    }
-    return false;
+    *(bool *)found |= e != NULL && expr_has_kind(e, EXPR_SUBPLAN);
 }
+
+bool write_has_subselect(const struct plan_write *w)
+{
+    bool has = false;
+    visit_statement(w->dml, note_subselect, &has);
+    return has;
+}
+
+/* ---- what runs only when it is needed ---- */
 
 struct trace_search {
     const struct query *q;
@@ -380,4 +382,57 @@ bool expr_has_lazy_subselect(const struct query *q, const struct expr *e)
         has = expr_has_lazy_subselect(q, e->args[i]);
     }
     return has;
+}
+
+static bool gives_one_row_at_most(const struct pnode *n)
+{
+    while (n->kind == P_PROJECT || n->kind == P_FILTER || n->kind == P_SORT || n->kind == P_LIMIT ||
+           n->kind == P_LOCK) {
+        n = n->left;
+    }
+    return n->kind == P_ONE || (n->kind == P_VALUES && n->nrows == 1) ||
+           (n->kind == P_AGG && n->ngroups == 0 && n->nsets == 0);
+}
+
+/* How many rows are certainly read from an operator that has been opened. */
+enum reading { READS_ALL, READS_FIRST, READS_NONE };
+
+static bool leaves_lazy_rows(const struct query *q, const struct pnode *n, enum reading reading)
+{
+    for (; n != NULL; n = n->left) {
+        if (n->kind == P_LIMIT && n->limit != NULL && reading == READS_ALL) {
+            reading = READS_FIRST;
+        } else if (n->kind == P_SETOP && reading == READS_FIRST) {
+            reading = READS_NONE;
+        } else if (n->kind == P_CTE && n->cte->dml == NULL && reading != READS_ALL) {
+            return (reading == READS_NONE || !gives_one_row_at_most(n->cte->plan)) &&
+                   rel_is_lazy(q, n->cte->rel, NULL);
+        }
+        if (leaves_lazy_rows(q, n->right, reading)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool ctes_are_lazy(const struct plan *p)
+{
+    const struct query *q = p->q;
+    if (q->nctes == 0) {
+        return false;
+    }
+    bool are = leaves_lazy_rows(q, p->write != NULL ? p->write->input : p->root, READS_ALL);
+    for (int i = 0; i < p->nparts && !are; i++) {
+        are = leaves_lazy_rows(q, p->parts[i]->input, READS_ALL);
+    }
+    for (int i = 0; i < q->nctes && !are; i++) {
+        are = leaves_lazy_rows(q, q->ctes[i]->plan, READS_ALL);
+    }
+    for (int i = 0; i < q->nsubplans && !are; i++) {
+        const struct subplan *sp = q->subplans[i];
+        bool may_stop = sp->kind == SUBPLAN_EXISTS || sp->kind == SUBPLAN_ALL ||
+                        (sp->kind == SUBPLAN_ANY && sp->nhashed == 0);
+        are = leaves_lazy_rows(q, sp->plan, may_stop ? READS_FIRST : READS_ALL);
+    }
+    return are;
 }

@@ -48,12 +48,15 @@ bool effects_last(const struct effects *e);
 bool expr_is_stateful(const struct expr *e);
 /* The same for what the row pipeline computes, apart from triggers. */
 bool write_is_stateful(const struct plan_write *w);
-/* Whether a materialized WITH query has volatile calls or locks, and its readers may leave rows unread. */
-bool ctes_are_lazy(const struct query *q);
+/* Whether the row pipeline has a sub-select, as in DO UPDATE or RETURNING. */
+bool write_has_subselect(const struct plan_write *w);
 /* Whether a sub-select is *lazy*: it leaves a trace or locks rows, so it must not run unless a row needs
  * it. `scanned` is NULL, or a table whose only condition has the sub-select. If that locks only rows of
  * the same table, then either a row needs it or there is nothing to lock. */
 bool rel_is_lazy(const struct query *q, const struct rel *r, const struct rel *scanned);
 bool expr_has_lazy_subselect(const struct query *q, const struct expr *e);
+/* Whether a materialized WITH query is lazy in that sense, and a reader such as LIMIT or EXISTS may leave
+ * rows of it unread. */
+bool ctes_are_lazy(const struct plan *p);
 
 #endif

@@ -22,6 +22,7 @@
 #include "exec/read/cleared_rows.h"
 #include "exec/read/singly.h"
 #include "pending.h"
+#include "plan/effects.h"
 #include "router/router.h"
 #include "sql/codec.h"
 #include "sql/spill.h"
@@ -517,10 +518,14 @@ static struct status *spool(struct run *r, struct op **io_in)
     return tape_flush(r->f, tape);
 }
 
-/* Sub-selects of DO UPDATE must not see what earlier batches have written. */
+/* Sub-selects of DO UPDATE must not see what earlier batches have written. Nor must a lazy WITH query,
+ * so it is read first. */
 static bool may_go_in_batches(const struct run *r, const struct plan_write *pw)
 {
-    return !reads_own_table(r, pw) || (r->plan->q->nsubplans == 0 && temp_owner() != NULL);
+    if (reads_own_table(r, pw)) {
+        return r->plan->q->nsubplans == 0 && temp_owner() != NULL;
+    }
+    return !r->closes_ctes || (!write_has_subselect(pw) && temp_owner() != NULL);
 }
 
 static struct status *insert_all(struct pipeline *p, struct op **io_in, bool may_send)
@@ -529,7 +534,7 @@ static struct status *insert_all(struct pipeline *p, struct op **io_in, bool may
     struct batch_list first = {0};
     size_t bytes = 0;
     may_send = may_send && may_go_in_batches(r, p->pw);
-    bool may_borrow = may_send && !reads_own_table(r, p->pw);
+    bool may_borrow = may_send && !reads_own_table(r, p->pw) && !r->closes_ctes;
     while ((first.rows <= AT_ONCE_ROWS && bytes < AT_ONCE_BYTES) || !may_send) {
         struct batch *b;
         TRY(op_next(r->f, *io_in, &b));
@@ -544,6 +549,9 @@ static struct status *insert_all(struct pipeline *p, struct op **io_in, bool may
         batch_list_add(r->arena, &first, b);
     }
     TRY(may_borrow ? NULL : spool(r, io_in));
+    if (r->closes_ctes) {
+        close_ctes(r);
+    }
     struct sorter *written = sorter_create(NULL);
     struct status *st = insert_batches(p, &first, *io_in, written);
     sorter_destroy(written);

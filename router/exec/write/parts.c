@@ -69,10 +69,16 @@ static bool changes_stored_rows(const struct dml *d)
     return (d->tag != PLAN_INSERT || d->conflict == CONFLICT_UPDATE) && !table_has_view(d->table);
 }
 
+/* The statement has one part, and reads nothing for RETURNING. */
+static bool is_only_part(const struct run *r)
+{
+    return r->plan->nparts == 0 && !r->plan->write->returns_selects;
+}
+
 /* Nothing else of the statement reads while its one part writes. */
 static bool is_lone_write(const struct run *r)
 {
-    return r->plan->nparts == 0 && !r->plan->write->returns_selects && !r->closes_ctes;
+    return is_only_part(r) && !r->closes_ctes;
 }
 
 static enum write_early early_of(const struct run *r, const struct dml *d)
@@ -203,7 +209,7 @@ static struct status *feed_all(struct run *r, struct part *p)
         TRY(open_input(r, p, &in));
     }
     return p->pipeline.pw->dml->conflict != CONFLICT_ERROR
-               ? feed_upserts(&p->pipeline, in, is_lone_write(r))
+               ? feed_upserts(&p->pipeline, in, is_only_part(r))
                : feed_rows(&p->pipeline, in);
 }
 
@@ -429,7 +435,7 @@ struct status *run_write(struct run *r, struct op **out)
     for (int i = 0; i < r->plan->nparts; i++) {
         TRY(check_identity(r, r->plan->parts[i]));
     }
-    r->closes_ctes = ctes_are_lazy(r->plan->q);
+    r->closes_ctes = ctes_are_lazy(r->plan);
     if (may_change_in_shards(r)) {
         struct batch_list returned = {0};
         bool is_done = false;
