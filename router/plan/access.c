@@ -386,6 +386,19 @@ bool access_is_tie(const struct expr *e, const struct rel *table)
     return uses_any(e, table) && !expr_has_kind(e, EXPR_SUBPLAN) && !expr_is_volatile(e);
 }
 
+/* An uncorrelated sub-select runs once at most, however often the condition is tested. */
+static bool has_effects_per_row(const struct query *q, const struct expr *e)
+{
+    if (e->kind == EXPR_SUBPLAN && q->subplans[e->index]->nouter > 0) {
+        return expr_has_effects(q, e);
+    }
+    bool has = false;
+    for (int i = 0; i < e->nargs && !has; i++) {
+        has = has_effects_per_row(q, e->args[i]);
+    }
+    return has;
+}
+
 struct access_request access_lookup(struct planner *p, struct rel *inner, int nties,
                                     struct expr *const *ties)
 {
@@ -396,7 +409,8 @@ struct access_request access_lookup(struct planner *p, struct rel *inner, int nt
         q.conds[i] = i < inner->nconds ? inner->conds[i] : ties[i - inner->nconds];
         /* A row may be looked up several times, and is locked before the router can test it. */
         if (i < inner->nconds && !is_pushable_eagerly(p, q.conds[i]) &&
-            (q.table->lock != LOCK_NONE || expr_has_effects(p->q, q.conds[i]))) {
+            (q.table->lock != LOCK_NONE || expr_is_volatile(q.conds[i]) ||
+             has_effects_per_row(p->q, q.conds[i]))) {
             q.nouter = 0;
         }
     }

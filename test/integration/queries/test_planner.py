@@ -127,6 +127,19 @@ def plans(a, _):
     gives(a, f"{chain} WHERE t40.k = 70", (70,))
 
 
+def side_effects(a, _):
+    query(a, "CREATE SEQUENCE drawn; CREATE TABLE found (k int);"
+             "CREATE FUNCTION ids() RETURNS SETOF int LANGUAGE sql AS $$SELECT k FROM u WHERE k < 2$$")
+    for sql in "SELECT t.k FROM u JOIN t ON t.k = u.t WHERE", "UPDATE t SET s = '' FROM u WHERE t.k = u.t AND":
+        shape = plan(a, f"{sql} u.k < 9 AND half IN (SELECT ids())")
+        expect("Lookup Join" in shape and "Full Scan" not in shape, shape)
+    for call in "gen_random_uuid()", "nextval('drawn')":
+        shape = plan(a, f"ANALYZE WITH w AS (SELECT g, {call} FROM generate_series(1, 500) g) INSERT INTO found"
+                        " SELECT (SELECT g FROM w WHERE g = k LIMIT 1) FROM generate_series(1, 500) k")
+        rows = re.search(r"CTE Scan.*rows=([\d.]+)", shape)
+        expect(float(rows[1]) < 3, shape)
+
+
 def own_rows_and_partitions(a, b):
     query(a, "CREATE TABLE p (k int, v text) PARTITION BY RANGE (k); CREATE TABLE p1 PARTITION OF p DEFAULT;"
              "CREATE TABLE p2 (v text, k int); ALTER TABLE p ATTACH PARTITION p2 FOR VALUES FROM (5) TO (9)")
@@ -159,5 +172,5 @@ def after_truncate(a, b):
 if __name__ == "__main__":
     with Cluster(3) as cluster:
         sys.exit(run_cases([(f.__name__, lambda f=f: f(cluster.connect(1), cluster.connect(2))) for f in (
-            analyze, estimates, join_estimates, by_themselves, plans, own_rows_and_partitions, privileges, after_truncate,
-            right_after_a_commit)]))
+            analyze, estimates, join_estimates, by_themselves, plans, side_effects, own_rows_and_partitions, privileges,
+            after_truncate, right_after_a_commit)]))

@@ -164,3 +164,9 @@ WITH w AS (SELECT id, nextval('n') FROM generate_series(1, 9) id), x AS MATERIAL
 WITH w AS MATERIALIZED (SELECT nextval('n') v FROM job), d AS (DELETE FROM drawn WHERE EXISTS (TABLE w)) SELECT v FROM w LIMIT 2; SELECT currval('n')
 WITH w AS MATERIALIZED (SELECT id, nextval('n') FROM job) INSERT INTO job SELECT id + 299 FROM w LIMIT 400 ON CONFLICT (id) DO UPDATE SET g = 0; SELECT count(*), currval('n') FROM job
 WITH w AS MATERIALIZED (SELECT 1 / (nextval('n') * 0 + 2 - id) v FROM generate_series(1, 9) id) INSERT INTO drawn SELECT v FROM w LIMIT 2
+WITH w AS (SELECT nextval('n') v) INSERT INTO drawn SELECT 1 UNION ALL TABLE w LIMIT 1; SELECT currval('n')
+WITH w AS (SELECT g % 50 g, nextval('n') v FROM generate_series(1, 200) g) INSERT INTO drawn SELECT k, (SELECT v FROM w WHERE g = k OFFSET 1 LIMIT 1) FROM unnest('{3,1,40,2,40,45}'::int[]) k RETURNING *; SELECT currval('n')
+WITH w AS MATERIALIZED (SELECT g % 50 g, g v FROM generate_series(1, 3000) g) SELECT k, ARRAY(SELECT v FROM w WHERE g = k LIMIT k) FROM unnest('{3,1,30,2,45,77,49}'::int[]) k
+WITH w AS (SELECT g, nextval('n') FROM generate_series(1, 3000) g) INSERT INTO u SELECT g FROM w LIMIT 2500 ON CONFLICT (id) DO UPDATE SET v = '{}'; SELECT count(*), currval('n') FROM u
+-- A table that is looked up runs such a sub-select once.
+SELECT id FROM o JOIN job ON id = k WHERE g IN (SELECT claim()); SELECT currval('n')
