@@ -187,10 +187,13 @@ def a_start_comes_a_week_later(stack):
     s.expect_all_kept()
     expect(s.one("SELECT count(*) FROM tick WHERE at > now() - interval '1 day'") == 0, "a job has run by the new time")
     confirm(s.n[1].ports["grpc"])
+    # The overdue incremental backup continues the first chain if it begins before the overdue full one has ended.
+    is_first_needed = s.one("""SELECT EXISTS (SELECT FROM sherd_backups WHERE kind <> 'full'
+                                              AND now() - interval '1 day' BETWEEN from_time AND to_time)""")
 
     def is_all_gone():
         query(s.db, "BACKUP a")
-        return s.left()[:3] == (0, 0, 0)  # A slot has some more minutes after a start.
+        return s.left()[:3] == (0, 0, is_first_needed)  # A slot has some more minutes after a start.
     await_that(is_all_gone, s.left, PATIENCE_S, interval=0.5)
     s.await_jobs()
 
