@@ -99,6 +99,7 @@ CREATE TABLE named.u (LIKE named.t INCLUDING INDEXES); CREATE TABLE named.v (a i
 CREATE TABLE named.w (a int PRIMARY KEY CONSTRAINT w_pkey CHECK (a > 0)); CREATE TABLE named.éééééééééééééééééééééééééééééé (éé serial UNIQUE PRIMARY KEY, ééé int UNIQUE)
 SELECT conname, conrelid::regclass::text, contypid::regtype::text FROM pg_constraint WHERE connamespace = 'named'::regnamespace AND contype <> 'n' ORDER BY conname COLLATE "C", 2, 3
 SELECT relname FROM pg_class WHERE relnamespace = 'named'::regnamespace ORDER BY relname COLLATE "C"
+DROP TABLE named.t
 -- One missing name would cost a monitor all figures of its query.
 SELECT system_identifier > 0, pg_conf_load_time() <= now(), (pg_control_checkpoint()).timeline_id, (pg_control_recovery()).end_of_backup_record_required, (pg_control_init()).bytes_per_wal_segment FROM pg_control_system()
 SELECT * FROM pg_stat_file('backup_label', true)
