@@ -58,7 +58,9 @@ def pg_activity(servers):
 
 # The other actions read the files of PostgreSQL, ask the web for new versions, or are about other programs.
 LARGE, LONG = ("--warning=1 TB",), ("--warning=1 hour", "--critical=2 hours")
-ACTIONS = {"archive_ready": ("--warning=1000",), "autovac_freeze": (), "backends": (), "bloat": (), "commitratio": ("--warning=1%",),
+ACTIONS = {"archive_ready": ("--warning=1000",), "autovac_freeze": (), "backends": (),
+           "bloat": ("--exclude=pg_catalog.",),  # Without a filter, it says UNKNOWN if no table has any bloat.
+           "commitratio": ("--warning=1%",),
            "connection": (), "database_size": LARGE, "dbstats": (), "disabled_triggers": (), "index_size": LARGE,
            "last_analyze": (*LONG, "--include=watched"), "locks": (), "prepared_txns": (), "query_time": LONG,
            "query_runtime": ("--queryname=seen", "--warning=60"), "relation_size": LARGE, "replication_slots": LARGE, "sequence": (),
