@@ -71,16 +71,12 @@ void routine_uses_right(const struct plan_env *env, uint32_t oid)
     }
 }
 
-static bool is_open(const struct routine_uses *u, const struct catalog *c, uint32_t oid)
-{
-    return function_is_open(c, u->database, oid);
-}
-
 void routine_uses_operator(const struct plan_env *env, uint32_t oid)
 {
     struct routine_uses *u = env->routines;
     if (u != NULL && !is_listed(u->open, oid)) {
-        add_once(u->arena, is_open(u, env->catalog, oid) ? &u->open : &u->rights, oid);
+        bool is_open = function_is_open(env->catalog, u->database, oid);
+        add_once(u->arena, is_open ? &u->open : &u->rights, oid);
     }
 }
 
@@ -117,7 +113,7 @@ bool routine_uses_are_current(struct routine_uses *u, const struct catalog *c)
 {
     if (u->open != NULL && u->open_revision != catalog_revision(c)) {
         for (const struct routine_right *r = u->open; r != NULL; r = r->next) {
-            if (!is_open(u, c, r->oid)) {
+            if (!function_is_open(c, u->database, r->oid)) {
                 return false;
             }
         }

@@ -14,7 +14,6 @@
 /* clang-format off */
 /* The name of a type is also pasted into the query, where that of an array is spelled differently. */
 #define TYPE__float4 TYPE_FLOAT4_ARRAY
-#define TYPE__text TYPE_TEXT_ARRAY
 #define ONE_ROW "(SELECT) one"
 #define NO_ROWS "(SELECT) one WHERE false"
 #define SEEN(value) "CASE WHEN started IS NOT NULL THEN " value " END" /* in sherd_progress, by this role */

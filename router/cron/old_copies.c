@@ -81,8 +81,8 @@ struct status *old_copies_settle(struct fiber *f, struct router *r)
     SCOPED_ARENA(a);
     SCOPED_CATALOG(c, r);
     struct database_list all = databases_of(c, a);
-    struct status *first =
-        nullptr; /* A failure does not keep the other tables from being settled. */
+    /* A failure does not keep the other tables from being settled. */
+    struct status *first = nullptr;
     for (int i = 0; i < all.n; i++) {
         const Sherd__V1__TableDesc *t = cron_job_table_in(c, all.v[i]);
         if (t != nullptr && !cron_is_settled(t, t->database_id)) {

@@ -5,6 +5,7 @@
 #include "analyze/execute_right.h"
 #include "analyze/expr/user_operators.h"
 #include "analyze/parse/trace.h"
+#include "analyze/refused.h"
 #include "base/scoped.h"
 #include "base/turn.h"
 #include "catalog/definition.h"
@@ -143,11 +144,16 @@ struct status *default_node_name(struct fiber *f, const struct plan_env *env,
     const PgQuery__Node *select = parsed_node(p, 0);
     const PgQuery__Node *n = select->select_stmt->target_list[0]->res_target->val;
     struct expr *e = nullptr;
-    /* The catalogs also show a definition that is no longer valid. It is not taken for a constant. */
-    if (!status_consume(analyze_table_node(f, &own, t, n, "definition", a, &e))) {
+    struct status *st = analyze_table_node(f, &own, t, n, "definition", a, &e);
+    if (st == nullptr) {
         *out =
             cast_name(&own, top_of(&own, n), (struct top){nullptr, c->type, c->domain, c->typmod});
     }
     parsed_free(p);
-    return nullptr;
+    /* The catalogs also show an invalid definition, which is not taken for a constant. */
+    if (error_is_of_data(st)) {
+        status_free(st);
+        return nullptr;
+    }
+    return st;
 }

@@ -3,7 +3,8 @@
  *
  * Execute nearly always comes next, so Bind opens nothing, and the query runs like any other statement,
  * with its retries and forwarding. Only when something else comes first is the portal opened, as DECLARE
- * opens a cursor. A statement that writes, EXPLAIN and CALL always begin at their Execute.
+ * opens a cursor. A Flush does not open it. A statement that writes, EXPLAIN and CALL always begin at their
+ * Execute.
  */
 #ifndef ROUTER_SESSION_BOUND_PORTALS_H
 #define ROUTER_SESSION_BOUND_PORTALS_H

@@ -62,7 +62,7 @@ static bool put_key(struct session *s, const struct catalog *c, const Sherd__V1_
     return true;
 }
 
-/* A key tells of a row, which the role may not be allowed to see. */
+/* Names the transaction that won. It shows the key only to a role that may see the table's keys. */
 static struct status *add_detail(struct session *s, const struct catalog *c,
                                  const Sherd__V1__TableDesc *t, struct status *st)
 {
