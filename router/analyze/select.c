@@ -153,6 +153,7 @@ static struct status *order_by(struct select_state *q)
             TRY(find_target(q, row_item(sb->node, k), "ORDER BY", &q->sort_targets[q->nsorts]));
             const struct expr *key = q->t.exprs[q->sort_targets[q->nsorts]];
             TRY(at(q->z, comparable_check_order(q->z->env, q->z->a, key->type), key->location));
+            TRY(at(q->z, ctid_check_order(q->z, key->type), key->location));
             q->sorts[q->nsorts] = sort_of(sb);
             TRY(sort_using(q->z, sb, &q->sorts[q->nsorts]));
             q->nsorts++;
@@ -898,6 +899,7 @@ static struct status *setop_order(struct analyzer *z, struct scope *sc,
         }
         int var = k < 0 ? r->sorts[i].var : out->outs[k];
         TRY(comparable_check_order(z->env, z->a, z->q->vars[var].type));
+        TRY(ctid_check_order(z, z->q->vars[var].type));
         r->sorts[i] = sort_of(sb);
         TRY(sort_using(z, sb, &r->sorts[i]));
         r->sorts[i].var = var;

@@ -10,6 +10,7 @@
 #include "catalog/collation.h"
 #include "collate.h"
 #include "comparable.h"
+#include "row_address.h"
 #include "sql/calls.h"
 
 static bool in_list(const int *list, int n, int var)
@@ -335,6 +336,7 @@ static struct status *check_keys(struct analyzer *z, const struct agg_call *call
 {
     for (int i = 0; i < call->norder; i++) {
         TRY(comparable_check(z->env, z->a, call->order[i].key->type, true));
+        TRY(ctid_check_order(z, call->order[i].key->type));
     }
     for (int i = 0; call->is_distinct && i < call->nargs; i++) {
         TRY(comparable_check(z->env, z->a, call->args[i]->type, false));

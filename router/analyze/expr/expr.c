@@ -871,6 +871,7 @@ static struct status *node_variadic(struct analyzer *z, struct scope *sc, enum e
     }
     type_oid common, mark = ctid_meet(z, (int)n, args);
     TRY(coerce_common(z, (int)n, args, what, &common));
+    TRY(kind == EXPR_GREATEST ? ctid_check_order(z, common) : NULL);
     if (kind == EXPR_GREATEST && !type_is_comparable(NULL, common, true)) {
         return status_sql(INVALID, "42883", "could not identify a comparison function for type %s",
                           type_text(z, common, -1));

@@ -237,6 +237,8 @@ static struct status *resolve_call(struct analyzer *z, struct scope *sc,
         return at(z, explain_unknown_function(z, &c, st), fc->location);
     }
     TRY(at(z, xid_check_call(z, f, args), fc->location));
+    bool is_extreme = nargs == 1 && (strcmp(name, "min") == 0 || strcmp(name, "max") == 0);
+    TRY(is_extreme ? at(z, ctid_check_order(z, args[0]->type), fc->location) : NULL);
     routine_uses_right(z->env, f->id);
     struct expr **raw = ARENA_ARRAY(z->a, struct expr *, nargs + 1);
     for (int i = 0; i < nargs; i++) {

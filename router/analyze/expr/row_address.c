@@ -2,6 +2,7 @@
 #include "row_address.h"
 
 #include "analyze/analyze.h"
+#include "analyze/refusal.h"
 #include "analyze/routine/variable.h"
 #include "analyze/select.h"
 #include "collate.h"
@@ -199,6 +200,16 @@ struct status *ctid_refuse_split(void)
 {
     return ctid_misleads("a ctid cannot be taken apart into block and offset",
                          "Divide the table by its primary key.");
+}
+
+struct status *ctid_check_order(const struct analyzer *z, type_oid type)
+{
+    if (!z->q->has_stored_ctid || (type != TYPE_TID && type != TYPE_TID_ARRAY)) {
+        return NULL;
+    }
+    return refuse_use(z->env,
+                      ctid_misleads("the ctid of a view or a function body has no order",
+                                    "Use the primary key, or a function whose body is a string."));
 }
 
 /* A stored query gets the call also when it is only verified, which then finds it (refused.h). */

@@ -67,6 +67,8 @@ struct expr *ctid_guard_argument(struct analyzer *z, struct expr *e, const struc
 /* The errors for a use of ctid as a physical address, which would miss rows. */
 struct status *ctid_misleads(const char *message, const char *hint) STATUS_MUST_CHECK;
 struct status *ctid_refuse_split(void) STATUS_MUST_CHECK;
+/* For a value that is sorted, or compared by its order. A definition's ctid would sort by its hash. */
+struct status *ctid_check_order(const struct analyzer *z, type_oid type) STATUS_MUST_CHECK;
 /* Whether the keys in two marked expressions are equal exactly if their addresses are. */
 bool ctid_have_same_key(const struct expr *x, const struct expr *y);
 /* The fields of a table's ctid if that is a record, and otherwise 0. */

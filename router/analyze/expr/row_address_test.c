@@ -227,7 +227,8 @@ struct status *ctid_op(struct analyzer *z, const char *op, struct expr *left, st
     if (query_ctid(z->q, left) == 0 && query_ctid(z->q, right) == 0) {
         bool has_bound = is_order(op) && ((is_stored_ctid(z, left) && is_bound(right)) ||
                                           (is_stored_ctid(z, right) && is_bound(left)));
-        return has_bound ? refuse_order(z) : NULL;
+        TRY(has_bound ? refuse_order(z) : NULL);
+        return is_order(op) && left->type == right->type ? ctid_check_order(z, left->type) : NULL;
     }
     bool is_left = query_ctid(z->q, left) != 0;
     struct expr *key = is_left ? left : right, *other = is_left ? right : left;
@@ -245,6 +246,7 @@ struct status *ctid_any(struct analyzer *z, const char *op, struct expr *left, s
 {
     type_oid mark = query_ctid(z->q, left), array_mark = query_ctid(z->q, array);
     *out = NULL;
+    TRY(is_order(op) ? ctid_check_order(z, left->type) : NULL);
     if ((mark == 0 && array_mark == 0) ||
         (mark == TYPE_TID && array_mark == TYPE_TID_ARRAY && ctid_have_same_key(left, array))) {
         return NULL;

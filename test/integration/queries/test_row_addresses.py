@@ -394,9 +394,18 @@ def definitions(c):
     conn = c.connect()
     query(conn, """CREATE TABLE defined (k int PRIMARY KEY, n int); INSERT INTO defined VALUES (1, 0), (2, 0);
                    CREATE VIEW firsts AS SELECT d.ctid, d.ctid::text AS t FROM defined d
-                       WHERE NOT EXISTS (SELECT FROM defined e WHERE e.n = d.n AND e.ctid <> d.ctid AND e.k < d.k) ORDER BY d.ctid;
+                       WHERE NOT EXISTS (SELECT FROM defined e WHERE e.n = d.n AND e.ctid <> d.ctid AND e.k < d.k) ORDER BY d.k;
                    CREATE MATERIALIZED VIEW kept_firsts AS SELECT ctid AS c, ctid::text AS t FROM defined WHERE k = 1;
                    CREATE FUNCTION first_at(a tid) RETURNS text BEGIN ATOMIC SELECT ctid::text FROM defined WHERE ctid = a; END""")
+    for sql in ("SELECT k FROM defined ORDER BY ctid", "SELECT k FROM defined WHERE ctid IN (SELECT min(ctid) FROM defined GROUP BY n)",
+                "SELECT DISTINCT ON (n) k FROM defined ORDER BY n, ctid DESC", "SELECT array_agg(k ORDER BY ctid) FROM defined",
+                "SELECT row_number() OVER (ORDER BY c) FROM (SELECT ctid c FROM defined) d", "SELECT greatest(ctid, ctid) FROM defined",
+                "SELECT d.k FROM defined d, defined e WHERE d.ctid < e.ctid", "SELECT ctid c FROM defined UNION SELECT NULL ORDER BY 1",
+                "SELECT k FROM defined WHERE ctid <= ALL (SELECT ctid FROM defined)", "SELECT max(ARRAY[ctid]) FROM defined"):
+        query(conn, sql)  # It sorts by the key, but a definition would sort by the hash.
+        refused(conn, f"CREATE VIEW sorted AS {sql}", "0A000")
+        refused(conn, f"CREATE PROCEDURE sorted() BEGIN ATOMIC {sql}; END", "0A000")
+    refused(conn, "SELECT t FROM firsts ORDER BY ctid", "0A000")
     (address,), = query(conn, "SELECT ctid FROM defined WHERE k = 1")
     for _ in range(2):
         same(query(conn, "SELECT *, first_at(c) FROM firsts, kept_firsts"), [(address,) * 5])
