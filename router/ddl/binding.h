@@ -29,6 +29,12 @@ struct status *exprs_rename_table(struct ddl *d, Sherd__V1__TableDesc *t,
                                   const char *name) STATUS_MUST_CHECK;
 struct status *exprs_rename_column(struct ddl *d, Sherd__V1__TableDesc *t, const char *from,
                                    const char *to) STATUS_MUST_CHECK;
+/* Replaces t.* in ROW() by the present columns, so that a later column does not change the result. */
+struct status *expr_expand_stars(struct ddl *d, const Sherd__V1__TableDesc *t, bool is_trigger,
+                                 char **io_sql) STATUS_MUST_CHECK;
+/* The same by the columns of `old`, for the stars that 1.0.0-rc.1 and earlier releases have stored. */
+struct status *exprs_expand_stars(struct ddl *d, const Sherd__V1__TableDesc *old,
+                                  Sherd__V1__TableDesc *t) STATUS_MUST_CHECK;
 /* A column that is named like its table must not take the place of the whole row. */
 struct status *exprs_expect_column(struct ddl *d, Sherd__V1__TableDesc *t,
                                    const char *name) STATUS_MUST_CHECK;

@@ -17,6 +17,7 @@
 #include "catalog/definition.h"
 #include "catalog/routine_names.h"
 #include "ddl/access/calls.h"
+#include "ddl/binding.h"
 #include "ddl/extension.h"
 #include "ddl/routine/routine.h"
 #include "ddl/type/type.h"
@@ -455,10 +456,12 @@ struct status *literals_fix_from(struct ddl *d, enum text_origin origin,
 struct status *literals_fix(struct ddl *d, const Sherd__V1__TableDesc *t, type_oid type,
                             char **io_sql)
 {
+    TRY(expr_expand_stars(d, t, false, io_sql));
     return literals_fix_from(d, TEXT_OF_STATEMENT, t, type, io_sql);
 }
 
 struct status *literals_fix_when(struct ddl *d, const Sherd__V1__TableDesc *t, char **io_sql)
 {
+    TRY(expr_expand_stars(d, t, true, io_sql));
     return literals_in_expr(d, t, TYPE_BOOL, analyze_stored_when, TEXT_OF_STATEMENT, io_sql);
 }

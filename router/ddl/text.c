@@ -82,13 +82,14 @@ struct status *expr_text(struct ddl *d, const char *table, PgQuery__Node *expr, 
     return deparse_expr(d, expr, out);
 }
 
-static struct status *settle_text(struct settle s, const char *sql, char **out)
+static struct status *rewrite_text(struct settle s, struct status *(*rewrite)(ProtobufCMessage *, void *),
+                                   const char *sql, char **out)
 {
     struct ddl *d = s.d;
     struct parsed *p;
     TRY(parse_sql(d->f, slice_str(arena_printf(d->a, "SELECT %s", sql)), &p));
     PgQuery__Node *n = (PgQuery__Node *)(uintptr_t)parsed_node(p, 0);
-    struct status *st = tree_each(&n->base, settle_node, &s);
+    struct status *st = tree_each(&n->base, rewrite, &s);
     if (st == NULL) {
         st = deparse_expr(d, n->select_stmt->target_list[0]->res_target->val, out);
     }
@@ -96,11 +97,93 @@ static struct status *settle_text(struct settle s, const char *sql, char **out)
     return st;
 }
 
+static struct status *settle_text(struct settle s, const char *sql, char **out)
+{
+    return rewrite_text(s, settle_node, sql, out);
+}
+
 struct status *expr_text_renamed(struct ddl *d, const char *table, const char *sql,
                                  const char *from, const char *to, char **out)
 {
     return settle_text((struct settle){.d = d, .table = table, .from = from, .to = to}, sql, out);
 }
+
+/* ---- stars in ROW() ---- */
+
+static PgQuery__Node *column_node(const struct settle *s, PgQuery__Node *row, const char *name)
+{
+    PgQuery__Node *n = ARENA_NEW(s->d->a, PgQuery__Node);
+    pg_query__node__init(n);
+    n->node_case = PG_QUERY__NODE__NODE_COLUMN_REF;
+    PgQuery__ColumnRef *c = n->column_ref = ARENA_NEW(s->d->a, PgQuery__ColumnRef);
+    pg_query__column_ref__init(c);
+    c->fields = ARENA_ARRAY(s->d->a, PgQuery__Node *, 2);
+    if (s->is_trigger) {
+        c->fields[c->n_fields++] = row;
+    }
+    c->fields[c->n_fields++] = name_node(s->d, name);
+    return n;
+}
+
+static struct status *expand_row(ProtobufCMessage *m, void *ctx)
+{
+    const struct settle *s = ctx;
+    if (m->descriptor != &pg_query__row_expr__descriptor) {
+        return NULL;
+    }
+    PgQuery__RowExpr *r = (PgQuery__RowExpr *)m;
+    const Sherd__V1__TableDesc *t = s->row;
+    PgQuery__Node **args = ARENA_ARRAY(s->d->a, PgQuery__Node *, r->n_args * (t->n_columns + 1) + 1);
+    size_t n = 0;
+    for (size_t i = 0; i < r->n_args; i++) {
+        PgQuery__Node *arg = r->args[i];
+        if (!node_is_star(arg)) {
+            args[n++] = arg;
+            continue;
+        }
+        if (arg->node_case != PG_QUERY__NODE__NODE_COLUMN_REF) {
+            return status_hint(status_new(UNSUPPORTED, "ROW((value).*) is not supported in a definition"),
+                               "List the fields by their names.");
+        }
+        const PgQuery__ColumnRef *star = arg->column_ref;
+        const char *name = star->n_fields > 1 ? node_str(star->fields[star->n_fields - 2]) : "";
+        if (s->is_trigger ? strcmp(name, "old") != 0 && strcmp(name, "new") != 0 : strcmp(name, t->name) != 0) {
+            args[n++] = arg; /* The analysis refuses it. */
+            continue;
+        }
+        for (size_t k = 0; k < t->n_columns; k++) {
+            if (column_is_visible(t, t->columns[k])) {
+                args[n++] = column_node(s, star->fields[star->n_fields - 2], t->columns[k]->name);
+            }
+        }
+    }
+    r->args = args;
+    r->n_args = n;
+    return NULL;
+}
+
+struct status *expr_expand_stars(struct ddl *d, const Sherd__V1__TableDesc *t, bool is_trigger,
+                                 char **io_sql)
+{
+    struct settle s = {.d = d, .row = t, .is_trigger = is_trigger};
+    return strstr(*io_sql, ".*") != NULL ? rewrite_text(s, expand_row, *io_sql, io_sql) : NULL;
+}
+
+static struct status *expand_definition(void *ctx, const struct definition *def)
+{
+    const struct settle *s = ctx;
+    return def->sources != NULL || def->is_repeated
+               ? NULL
+               : expr_expand_stars(s->d, s->row, def->owner.class == OBJECT_TRIGGER, def->sql);
+}
+
+struct status *exprs_expand_stars(struct ddl *d, const Sherd__V1__TableDesc *old,
+                                  Sherd__V1__TableDesc *t)
+{
+    return definitions_each(&t->base, expand_definition, &(struct settle){.d = d, .row = old});
+}
+
+/* ---- new names ---- */
 
 /* Defaults have no columns, and queries have their sources. */
 static struct status *settle_definition(void *ctx, const struct definition *def)

@@ -116,7 +116,7 @@ static struct status *plan_table(struct fiber *f, const struct plan_env *env, st
         struct planned_trigger *trigger = &all->v[all->n++];
         *trigger = (struct planned_trigger){.desc = desc, .events = events};
         if (desc->when_sql[0] != '\0') {
-            TRY(analyze_stored_when(f, env, t, desc->when_sql, a, &trigger->when));
+            TRY(analyze_when_to_fire(f, env, t, desc, a, &trigger->when));
         }
         if ((desc->flags & TRIGGER_KIND) == TRIGGER_ROW) {
             all->after_row |= events;

@@ -7,53 +7,62 @@
 #include "analyze/view.h"
 
 #include "catalog/objects.h"
+#include "catalog/partition.h"
 
 /* ---- WHEN ---- */
 
-/* Makes one var for each ordinal. */
+/* Makes one var for each ordinal. A whole row has the type of `origin`, and its order of columns. */
 static struct nsitem *row_item(struct analyzer *z, const Sherd__V1__TableDesc *table,
-                               const char *name)
+                               const Sherd__V1__TableDesc *origin, const char *name)
 {
     struct nsitem *it = ARENA_NEW(z->a, struct nsitem);
     it->name = name;
-    it->table = table;
+    it->table = origin;
     it->cols = ARENA_ARRAY(z->a, const char *, table->n_columns + 1);
     it->vars = ARENA_ARRAY(z->a, int, table->n_columns + 1);
+    int first = z->q->nvars;
     for (size_t i = 0; i < table->n_columns; i++) {
-        const Sherd__V1__ColumnDesc *c = table->columns[i];
-        int var = query_var_column(z->q, c);
-        if (column_is_visible(table, c)) {
+        (void)query_var_column(z->q, table->columns[i]);
+    }
+    for (size_t i = 0; i < origin->n_columns; i++) {
+        const Sherd__V1__ColumnDesc *c = origin->columns[i];
+        if (!column_is_visible(origin, c)) {
+            continue;
+        }
+        c = origin == table ? c : table_column(table, c->name);
+        if (c != NULL) {
             it->cols[it->ncols] = c->name;
-            it->vars[it->ncols++] = var;
+            it->vars[it->ncols++] = first + (int)c->ordinal;
         }
     }
     return it;
 }
 
-static void add_tableoid(struct analyzer *z, struct nsitem *it)
+static void add_tableoid(struct analyzer *z, const Sherd__V1__TableDesc *table, struct nsitem *it)
 {
     int var = query_var(z->q, "tableoid", TYPE_OID, -1);
-    z->q->vars[var].computed = expr_const(z->a, TYPE_OID, datum_int(it->table->id));
+    z->q->vars[var].computed = expr_const(z->a, TYPE_OID, datum_int(table->id));
     it->cols[it->ncols] = "tableoid";
     it->vars[it->ncols++] = var;
     it->nhidden = 1;
 }
 
-struct status *analyze_trigger_when(struct fiber *f, const struct plan_env *env,
-                                    const Sherd__V1__TableDesc *table, const PgQuery__Node *n,
-                                    struct arena *a, struct expr **out)
+static struct status *analyze_when(struct fiber *f, const struct plan_env *env,
+                                   const Sherd__V1__TableDesc *table,
+                                   const Sherd__V1__TableDesc *origin, const PgQuery__Node *n,
+                                   struct arena *a, struct expr **out)
 {
     struct query *q = ARENA_NEW(a, struct query);
     q->arena = a;
     struct analyzer z = {.q = q, .a = a, .f = f, .env = env, .params_fixed = true};
     struct scope *sc = scope_new(&z, NULL);
-    struct nsitem *old = row_item(&z, table, "old");
-    struct nsitem *new = row_item(&z, table, "new");
-    old->present = row_item(&z, table, "old");
-    new->present = row_item(&z, table, "new");
+    struct nsitem *old = row_item(&z, table, origin, "old");
+    struct nsitem *new = row_item(&z, table, origin, "new");
+    old->present = row_item(&z, table, origin, "old");
+    new->present = row_item(&z, table, origin, "new");
     if (table_column(table, "tableoid") == NULL || table->partition_key != NULL) {
-        add_tableoid(&z, old);
-        add_tableoid(&z, new);
+        add_tableoid(&z, table, old);
+        add_tableoid(&z, table, new);
     }
     TRY(scope_add(&z, sc, old, -1));
     TRY(scope_add(&z, sc, new, -1));
@@ -67,6 +76,13 @@ struct status *analyze_trigger_when(struct fiber *f, const struct plan_env *env,
     return coerce_bool(&z, e, "WHEN", out);
 }
 
+struct status *analyze_trigger_when(struct fiber *f, const struct plan_env *env,
+                                    const Sherd__V1__TableDesc *table, const PgQuery__Node *n,
+                                    struct arena *a, struct expr **out)
+{
+    return analyze_when(f, env, table, table, n, a, out);
+}
+
 static void merge_whole_rows(struct expr **node, void *ctx)
 {
     if ((*node)->kind == EXPR_COLUMN) {
@@ -74,9 +90,10 @@ static void merge_whole_rows(struct expr **node, void *ctx)
     }
 }
 
-struct status *analyze_stored_when(struct fiber *f, const struct plan_env *env,
-                                   const Sherd__V1__TableDesc *table, const char *sql,
-                                   struct arena *a, struct expr **out)
+static struct status *analyze_when_text(struct fiber *f, const struct plan_env *env,
+                                        const Sherd__V1__TableDesc *table,
+                                        const Sherd__V1__TableDesc *origin, const char *sql,
+                                        struct arena *a, struct expr **out)
 {
     struct type_io io = session_formats_io(env);
     struct plan_env plain = *env;
@@ -90,10 +107,34 @@ struct status *analyze_stored_when(struct fiber *f, const struct plan_env *env,
     if (query->n_target_list != 1) {
         return status_new(CORRUPT, "the condition of a trigger is not an expression");
     }
-    TRY(analyze_trigger_when(f, &plain, table, query->target_list[0]->res_target->val, a, out));
+    TRY(analyze_when(f, &plain, table, origin, query->target_list[0]->res_target->val, a, out));
     int width = 2 * (int)table->n_columns;
     expr_walk(out, merge_whole_rows, &width);
     return expr_permit_analyzed(env, *out, NULL);
+}
+
+struct status *analyze_stored_when(struct fiber *f, const struct plan_env *env,
+                                   const Sherd__V1__TableDesc *table, const char *sql,
+                                   struct arena *a, struct expr **out)
+{
+    return analyze_when_text(f, env, table, table, sql, a, out);
+}
+
+struct status *analyze_when_to_fire(struct fiber *f, const struct plan_env *env,
+                                    const Sherd__V1__TableDesc *table,
+                                    const Sherd__V1__TriggerDesc *trigger, struct arena *a,
+                                    struct expr **out)
+{
+    const Sherd__V1__TableDesc *origin = table;
+    for (const Sherd__V1__TriggerDesc *copy = trigger; copy->parent_oid != 0;) {
+        origin = partition_parent(env->catalog, origin);
+        copy = origin != NULL ? trigger_with_oid(origin, copy->parent_oid) : NULL;
+        if (copy == NULL) {
+            return status_new(CORRUPT, "the parent of \"%s\" lacks its trigger \"%s\"", table->name,
+                              trigger->name);
+        }
+    }
+    return analyze_when_text(f, env, table, origin, trigger->when_sql, a, out);
 }
 
 /* ---- transition tables ---- */

@@ -17,6 +17,11 @@ struct status *analyze_trigger_when(struct fiber *f, const struct plan_env *env,
 struct status *analyze_stored_when(struct fiber *f, const struct plan_env *env,
                                    const Sherd__V1__TableDesc *table, const char *sql,
                                    struct arena *a, struct expr **out) STATUS_MUST_CHECK;
+/* The same for the planner. In a partition, whole rows are those of the table that defines the trigger. */
+struct status *analyze_when_to_fire(struct fiber *f, const struct plan_env *env,
+                                    const Sherd__V1__TableDesc *table,
+                                    const Sherd__V1__TriggerDesc *trigger, struct arena *a,
+                                    struct expr **out) STATUS_MUST_CHECK;
 
 /* Whether the name is that of a transition table of the running trigger. */
 bool names_transition_table(const struct analyzer *z, const PgQuery__RangeVar *rv);

@@ -155,6 +155,7 @@ static struct status *put_column(struct ddl *d, const Sherd__V1__TableDesc *old,
     }
     TRY(row_type_check_member(d, t->id, col->type));
     TRY(row_type_refuse_spelled(d, t->id));
+    TRY(exprs_expand_stars(d, old, t));
     if (e != NULL && !(e->kind == EXPR_CONST && e->value.is_null)) {
         TRY(row_type_refuse_stored(d, t->id));
     }

@@ -56,6 +56,15 @@ static struct status *sequence_name(struct ddl *d, const Sherd__V1__TableDesc *t
         if (strcmp(e->defname, "sequence_name") == 0 && e->arg != NULL &&
             e->arg->node_case == PG_QUERY__NODE__NODE_LIST && e->arg->list->n_items > 0) {
             const PgQuery__List *l = e->arg->list;
+            if (l->n_items > 1) {
+                const Sherd__V1__SchemaDesc *schema =
+                    plan_env_find(&d->x->env, slice_str(node_str(l->items[l->n_items - 2])));
+                if (schema == NULL || schema->id != t->schema_id) {
+                    return status_hint(
+                        status_sql(INVALID, "42P01", "the sequence of an identity must be in the schema of its table"),
+                        "Write SEQUENCE NAME without a schema.");
+                }
+            }
             *out = arena_strdup(d->a, node_str(l->items[l->n_items - 1]));
             TRY(check_name(*out));
             return relation_exists(d, t->schema_id, *out)

@@ -352,6 +352,30 @@ def a_whole_row_fills_its_parents_type_by_name(p):
                                          "INSERT INTO k1 (a, c, id) VALUES (1, -1, 2)", "TABLE k")]
 
 
+def a_star_in_a_row_keeps_its_columns(p):
+    p.admin.rows("""CREATE TABLE k (id int, a int CHECK (ROW(k.*) IS NOT NULL));
+        CREATE UNIQUE INDEX ON k (id) WHERE ROW(0, k.*) IS NOT NULL;
+        CREATE FUNCTION fail() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RAISE division_by_zero; END';
+        CREATE TRIGGER changed BEFORE UPDATE ON k FOR EACH ROW WHEN (ROW(OLD.*) IS DISTINCT FROM ROW(NEW.*)) EXECUTE FUNCTION fail()""")
+    return [p.admin.ask(sql) for sql in (
+        "INSERT INTO k VALUES (1, 1)", "ALTER TABLE k ADD z int", "INSERT INTO k VALUES (1, 1)", "INSERT INTO k VALUES (2, 1)",
+        "INSERT INTO k VALUES (3)", "UPDATE k SET z = 1", "UPDATE k SET a = 2", "ALTER TABLE k RENAME a TO b",
+        "SELECT pg_get_constraintdef(oid) FROM pg_constraint WHERE conrelid = 'k'::regclass", "SELECT * FROM k ORDER BY id",
+        "CREATE TABLE misplaced (id int GENERATED ALWAYS AS IDENTITY (SEQUENCE NAME information_schema.numbers))")]
+
+
+def an_inherited_trigger_sees_its_own_tables_row(p):
+    p.admin.rows("""CREATE TABLE k (id int, a int, b int) PARTITION BY LIST (id); CREATE TABLE fired (name text, id int);
+        CREATE TABLE k1 (b int, id int, a int) PARTITION BY LIST (id); CREATE TABLE k2 (x int, a int, b int, id int); ALTER TABLE k2 DROP x;
+        ALTER TABLE k1 ATTACH PARTITION k2 DEFAULT; ALTER TABLE k ATTACH PARTITION k1 DEFAULT;
+        CREATE FUNCTION note() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN INSERT INTO fired VALUES (TG_NAME, NEW.id); RETURN NEW; END'""")
+    tests = (("k", "NEW::text LIKE '%,10,20)'"), ("k", "NEW = ROW(1, 10, 20)::k"), ("k", "ROW(NEW.*)::text LIKE '%,10,20)'"),
+             ("k1", "NEW::text LIKE '(20,%'"), ("k2", "NEW::text LIKE '(10,%'"), ("k", "NEW.a = 10 AND NEW.tableoid = 'k2'::regclass"))
+    for number, (table, test) in enumerate(tests):
+        p.admin.rows(f"CREATE TRIGGER t{number} AFTER INSERT ON {table} FOR EACH ROW WHEN ({test}) EXECUTE FUNCTION note()")
+    return [p.admin.ask(sql) for sql in ("INSERT INTO k VALUES (1, 10, 20), (2, 20, 10)", "SELECT * FROM fired ORDER BY 1, 2")]
+
+
 def another_database_lets_a_table_change(p):
     p.admin.rows("CREATE DATABASE indexed")
     with contextlib.closing(Session(p.port, "indexed")) as other:
@@ -762,7 +786,8 @@ def main():
               a_schema_change_judges_the_new_schema, a_cascade_reaches_the_domain_of_another_role,
               a_stable_function_gets_a_usable_snapshot, a_batch_of_rows_can_be_cancelled,
               a_statement_that_waited_does_not_say_that_it_skips, a_prepared_star_follows_its_fields, a_table_is_like_a_composite_type,
-              a_cached_literal_follows_nested_types, a_whole_row_lets_its_table_change, a_whole_row_fills_its_parents_type_by_name]
+              a_cached_literal_follows_nested_types, a_whole_row_lets_its_table_change, a_whole_row_fills_its_parents_type_by_name,
+              a_star_in_a_row_keeps_its_columns, an_inherited_trigger_sees_its_own_tables_row]
     alone = [a_repeated_deadlock_is_reported, retries_share_one_lock_timeout, catalogs_keep_their_snapshot,
              other_transactions_see_fresh_catalogs, a_snapshot_refuses_what_it_would_misread, an_attached_partition_is_a_conflict,
              a_dump_refuses_a_restarted_sequence, only_lone_queries_pass_a_rewrite, a_schema_change_passes_its_own_parse,
