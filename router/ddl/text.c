@@ -21,6 +21,7 @@ struct settle {
     const char *row_name;
     bool needs_star; /* a column has that name too */
     bool is_trigger; /* columns are written as old.x and new.x */
+    bool is_stored;  /* The text is not new, so nothing in it is refused. */
 };
 
 static void name_row(const struct settle *s, PgQuery__ColumnRef *c)
@@ -125,6 +126,28 @@ static PgQuery__Node *column_node(const struct settle *s, PgQuery__Node *row, co
     return n;
 }
 
+/* The name in t.*, (t).* or (t.*).*, if it is that of the table's row; otherwise NULL. */
+static PgQuery__Node *starred_row(const struct settle *s, const PgQuery__Node *star)
+{
+    if (star->node_case == PG_QUERY__NODE__NODE_A_INDIRECTION &&
+        star->a_indirection->n_indirection == 1) {
+        star = star->a_indirection->arg;
+    }
+    if (star->node_case != PG_QUERY__NODE__NODE_COLUMN_REF) {
+        return NULL;
+    }
+    const PgQuery__ColumnRef *c = star->column_ref;
+    bool is_qualified = node_is_star(star);
+    if (is_qualified != (c->n_fields > 1)) {
+        return NULL;
+    }
+    PgQuery__Node *row = c->fields[is_qualified ? c->n_fields - 2 : 0];
+    const char *name = node_str(row);
+    bool is_row = s->is_trigger ? strcmp(name, "old") == 0 || strcmp(name, "new") == 0
+                                : strcmp(name, s->row->name) == 0;
+    return is_row && (is_qualified || find_column(s->row, name) == NULL) ? row : NULL;
+}
+
 static struct status *expand_row(ProtobufCMessage *m, void *ctx)
 {
     const struct settle *s = ctx;
@@ -137,44 +160,44 @@ static struct status *expand_row(ProtobufCMessage *m, void *ctx)
     size_t n = 0;
     for (size_t i = 0; i < r->n_args; i++) {
         PgQuery__Node *arg = r->args[i];
-        if (!node_is_star(arg)) {
-            args[n++] = arg;
-            continue;
-        }
-        if (arg->node_case != PG_QUERY__NODE__NODE_COLUMN_REF) {
-            return status_hint(status_new(UNSUPPORTED, "ROW((value).*) is not supported in a definition"),
-                               "List the fields by their names.");
-        }
-        const PgQuery__ColumnRef *star = arg->column_ref;
-        const char *name = star->n_fields > 1 ? node_str(star->fields[star->n_fields - 2]) : "";
-        if (s->is_trigger ? strcmp(name, "old") != 0 && strcmp(name, "new") != 0 : strcmp(name, t->name) != 0) {
-            args[n++] = arg; /* The analysis refuses it. */
-            continue;
-        }
-        for (size_t k = 0; k < t->n_columns; k++) {
+        PgQuery__Node *row = node_is_star(arg) ? starred_row(s, arg) : NULL;
+        for (size_t k = 0; row != NULL && k < t->n_columns; k++) {
             if (column_is_visible(t, t->columns[k])) {
-                args[n++] = column_node(s, star->fields[star->n_fields - 2], t->columns[k]->name);
+                args[n++] = column_node(s, row, t->columns[k]->name);
             }
         }
+        if (row != NULL) {
+            continue;
+        }
+        if (!s->is_stored && node_is_star(arg) && arg->node_case != PG_QUERY__NODE__NODE_COLUMN_REF) {
+            return status_hint(
+                status_new(UNSUPPORTED, "ROW((value).*) is not supported in a definition"),
+                "List the fields by their names.");
+        }
+        args[n++] = arg;
     }
     r->args = args;
     r->n_args = n;
     return NULL;
 }
 
+static struct status *expand_text(struct settle s, char **io_sql)
+{
+    return strstr(*io_sql, ".*") != NULL ? rewrite_text(s, expand_row, *io_sql, io_sql) : NULL;
+}
+
 struct status *expr_expand_stars(struct ddl *d, const Sherd__V1__TableDesc *t, bool is_trigger,
                                  char **io_sql)
 {
-    struct settle s = {.d = d, .row = t, .is_trigger = is_trigger};
-    return strstr(*io_sql, ".*") != NULL ? rewrite_text(s, expand_row, *io_sql, io_sql) : NULL;
+    return expand_text((struct settle){.d = d, .row = t, .is_trigger = is_trigger}, io_sql);
 }
 
 static struct status *expand_definition(void *ctx, const struct definition *def)
 {
-    const struct settle *s = ctx;
-    return def->sources != NULL || def->is_repeated
-               ? NULL
-               : expr_expand_stars(s->d, s->row, def->owner.class == OBJECT_TRIGGER, def->sql);
+    struct settle s = *(struct settle *)ctx;
+    s.is_trigger = def->owner.class == OBJECT_TRIGGER;
+    s.is_stored = true;
+    return def->sources != NULL || def->is_repeated ? NULL : expand_text(s, def->sql);
 }
 
 struct status *exprs_expand_stars(struct ddl *d, const Sherd__V1__TableDesc *old,

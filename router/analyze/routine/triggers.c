@@ -126,7 +126,8 @@ struct status *analyze_when_to_fire(struct fiber *f, const struct plan_env *env,
                                     struct expr **out)
 {
     const Sherd__V1__TableDesc *origin = table;
-    for (const Sherd__V1__TriggerDesc *copy = trigger; copy->parent_oid != 0;) {
+    const Sherd__V1__TriggerDesc *copy = trigger;
+    while (copy->parent_oid != 0) {
         origin = partition_parent(env->catalog, origin);
         copy = origin != NULL ? trigger_with_oid(origin, copy->parent_oid) : NULL;
         if (copy == NULL) {
@@ -134,7 +135,7 @@ struct status *analyze_when_to_fire(struct fiber *f, const struct plan_env *env,
                               trigger->name);
         }
     }
-    return analyze_when_text(f, env, table, origin, trigger->when_sql, a, out);
+    return analyze_when_text(f, env, table, origin, copy->when_sql, a, out);
 }
 
 /* ---- transition tables ---- */

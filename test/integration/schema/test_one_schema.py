@@ -356,7 +356,8 @@ def a_star_in_a_row_keeps_its_columns(p):
     p.admin.rows("""CREATE TABLE k (id int, a int CHECK (ROW(k.*) IS NOT NULL));
         CREATE UNIQUE INDEX ON k (id) WHERE ROW(0, k.*) IS NOT NULL;
         CREATE FUNCTION fail() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RAISE division_by_zero; END';
-        CREATE TRIGGER changed BEFORE UPDATE ON k FOR EACH ROW WHEN (ROW(OLD.*) IS DISTINCT FROM ROW(NEW.*)) EXECUTE FUNCTION fail()""")
+        CREATE TRIGGER changed BEFORE UPDATE ON k FOR EACH ROW
+            WHEN (ROW((OLD).*) IS DISTINCT FROM ROW(NEW.*)) EXECUTE FUNCTION fail()""")
     return [p.admin.ask(sql) for sql in (
         "INSERT INTO k VALUES (1, 1)", "ALTER TABLE k ADD z int", "INSERT INTO k VALUES (1, 1)", "INSERT INTO k VALUES (2, 1)",
         "INSERT INTO k VALUES (3)", "UPDATE k SET z = 1", "UPDATE k SET a = 2", "ALTER TABLE k RENAME a TO b",

@@ -352,6 +352,24 @@ def role_constants(old):
         stored_roles.expect_role_constants_refused(c, c.connect_retry(1), upgrade(c, 1, "status")[1])
 
 
+def star_in_a_row(old):
+    """The previous release has stored the star, which must not take in a new column."""
+    os.environ["SHERDD"] = old
+    with Cluster(1) as c:
+        query(c.connect(1), """CREATE TABLE k (id int CHECK (ROW((k).*) IS NOT NULL)); INSERT INTO k VALUES (1);
+            CREATE UNIQUE INDEX ON k (id) WHERE ROW(k.*) IS NOT NULL;
+            CREATE TYPE pair AS (x int, y int); CREATE TABLE r (id int, v pair CHECK (ROW((v).*) IS NOT NULL)) PARTITION BY LIST (id);
+            CREATE TABLE r1 (v pair CONSTRAINT r_v_check CHECK (ROW((v).*) IS NOT NULL), id int); ALTER TABLE r ATTACH PARTITION r1 DEFAULT;
+            CREATE FUNCTION skip() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NULL; END';
+            CREATE TRIGGER first BEFORE INSERT ON r FOR EACH ROW WHEN (ROW(NEW.*)::text LIKE '(1,%') EXECUTE FUNCTION skip()""")
+        restart(c, 1, SHERDD)
+        conn = c.connect_retry(1)
+        query(conn, "ALTER TABLE k ADD z int; ALTER TABLE r ADD z int")
+        for values in "k VALUES (1), (2)", "r VALUES (1, '(0,0)'), (2, '(0,0)')":
+            rows = query(conn, f"INSERT INTO {values} ON CONFLICT DO NOTHING RETURNING id")
+            expect(rows == [(2,)], f"{values} has added {rows}")
+
+
 def key_that_ignores_its_collation(old):
     """Its rows can be read and restored, and writes fail by name until the column has another type."""
     os.environ["SHERDD"] = old
@@ -386,6 +404,7 @@ if __name__ == "__main__":
              ("jobs that cannot be settled", lambda: old_jobs.table_that_cannot_be_settled(OLD)),
              ("new jobs before the finish", lambda: old_jobs.new_tables_before_the_finish(OLD)),
              ("constants of regrole", lambda: role_constants(OLD)),
+             ("a star in a row", lambda: star_in_a_row(OLD)),
              ("stores beyond memory", lambda: stores_beyond_memory(OLD)),
              ("loads under an old scheduler", lambda: loads_between_releases(OLD, False)),
              ("loads under a new scheduler", lambda: loads_between_releases(OLD, True)),
