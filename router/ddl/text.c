@@ -5,6 +5,8 @@
  */
 #include "ddl.h"
 
+#include "analyze/refused.h"
+#include "analyze/routine/triggers.h"
 #include "binding.h"
 #include "catalog/definition.h"
 #include "catalog/names.h"
@@ -197,7 +199,23 @@ static struct status *expand_definition(void *ctx, const struct definition *def)
     struct settle s = *(struct settle *)ctx;
     s.is_trigger = def->owner.class == OBJECT_TRIGGER;
     s.is_stored = true;
-    return def->sources != NULL || def->is_repeated ? NULL : expand_text(s, def->sql);
+    char *sql = *def->sql;
+    TRY(def->sources != NULL || def->is_repeated ? NULL : expand_text(s, &sql));
+    if (sql == *def->sql) {
+        return NULL;
+    }
+    /* Rows with a star could be compared although a column has no operator =. That star stays. */
+    struct ddl *d = s.d;
+    struct expr *e = NULL;
+    struct status *st = s.is_trigger ? analyze_stored_when(d->f, &d->x->env, s.row, sql, d->a, &e)
+                                     : inspect_table_expr(d->f, &d->x->env, s.row, sql, d->a, &e);
+    if (error_is_of_data(st)) {
+        status_free(st);
+        return NULL;
+    }
+    TRY(st);
+    *def->sql = sql;
+    return NULL;
 }
 
 struct status *exprs_expand_stars(struct ddl *d, const Sherd__V1__TableDesc *old,

@@ -195,7 +195,9 @@ static struct status *set_when(struct ddl *d, const Sherd__V1__TableDesc *t, PgQ
     TRY(analyze_trigger_when(d->f, &d->x->env, t, when, d->a, &e));
     TRY(check_when(t, trigger->flags, e));
     TRY(expr_text(d, "", when, &trigger->when_sql));
-    return literals_fix_when(d, t, &trigger->when_sql);
+    TRY(literals_fix_when(d, t, &trigger->when_sql));
+    /* Its stars are now columns, which are compared one by one. */
+    return analyze_stored_when(d->f, &d->x->env, t, trigger->when_sql, d->a, &e);
 }
 
 /* ---- the function ---- */

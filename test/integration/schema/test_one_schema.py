@@ -362,6 +362,8 @@ def a_star_in_a_row_keeps_its_columns(p):
         "INSERT INTO k VALUES (1, 1)", "ALTER TABLE k ADD z int", "INSERT INTO k VALUES (1, 1)", "INSERT INTO k VALUES (2, 1)",
         "INSERT INTO k VALUES (3)", "UPDATE k SET z = 1", "UPDATE k SET a = 2", "ALTER TABLE k RENAME a TO b",
         "SELECT pg_get_constraintdef(oid) FROM pg_constraint WHERE conrelid = 'k'::regclass", "SELECT * FROM k ORDER BY id",
+        "ALTER TABLE k ADD j json", "UPDATE k SET z = 2", "ALTER TABLE k ADD CHECK (ROW(k.*) = ROW(k.*))",
+        "CREATE TRIGGER t AFTER UPDATE ON k FOR EACH ROW WHEN (ROW(OLD.*) IS DISTINCT FROM ROW(NEW.*)) EXECUTE FUNCTION fail()",
         "CREATE TABLE misplaced (id int GENERATED ALWAYS AS IDENTITY (SEQUENCE NAME information_schema.numbers))")]
 
 

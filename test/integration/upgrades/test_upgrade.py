@@ -361,10 +361,13 @@ def star_in_a_row(old):
             CREATE TYPE pair AS (x int, y int); CREATE TABLE r (id int, v pair CHECK (ROW((v).*) IS NOT NULL)) PARTITION BY LIST (id);
             CREATE TABLE r1 (v pair CONSTRAINT r_v_check CHECK (ROW((v).*) IS NOT NULL), id int); ALTER TABLE r ATTACH PARTITION r1 DEFAULT;
             CREATE FUNCTION skip() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NULL; END';
-            CREATE TRIGGER first BEFORE INSERT ON r FOR EACH ROW WHEN (ROW(NEW.*)::text LIKE '(1,%') EXECUTE FUNCTION skip()""")
+            CREATE TRIGGER first BEFORE INSERT ON r FOR EACH ROW WHEN (ROW(NEW.*)::text LIKE '(1,%') EXECUTE FUNCTION skip();
+            CREATE TABLE j (id int, doc json); INSERT INTO j VALUES (1);
+            CREATE TRIGGER changed BEFORE UPDATE ON j FOR EACH ROW WHEN (ROW(OLD.*) IS DISTINCT FROM ROW(NEW.*)) EXECUTE FUNCTION skip()""")
         restart(c, 1, SHERDD)
         conn = c.connect_retry(1)
-        query(conn, "ALTER TABLE k ADD z int; ALTER TABLE r ADD z int")
+        query(conn, "ALTER TABLE k ADD z int; ALTER TABLE r ADD z int; ALTER TABLE j ADD z int")
+        expect(query(conn, "UPDATE j SET id = 2 RETURNING id") == [], "the trigger has not fired")
         for values in "k VALUES (1), (2)", "r VALUES (1, '(0,0)'), (2, '(0,0)')":
             rows = query(conn, f"INSERT INTO {values} ON CONFLICT DO NOTHING RETURNING id")
             expect(rows == [(2,)], f"{values} has added {rows}")
