@@ -17,6 +17,7 @@ from writer import Writer, check_rows, make_table
 
 PATIENCE_S = 120
 STORES = ("raft", "state", "state.1", "mirror/raft", "mirror/state", "mirror/state.1")
+KEPT = "is kept and read again"
 ROWS = "SELECT count(*), sum(id) FROM filled"
 
 
@@ -188,7 +189,7 @@ def peers_with_emptied_stores_are_no_witnesses(n):
             n[node].spawn()
     await_that(lambda: all(os.path.exists(f"{n[node].data}/state/CURRENT") for node in (1, 2)), "two stores are replaced", PATIENCE_S)
     n[3].spawn()
-    await_text(n[3], "is kept and read again, because 2 other nodes")
+    await_text(n[3], f"{KEPT}, because 2 other nodes")
     n.kill(3)
     expect(not os.path.exists(f"{n[3].data}/set-aside"), "the last holder has given its store up")
     for number, name in enumerate(("state", "mirror/state")):
@@ -200,17 +201,22 @@ def peers_with_emptied_stores_are_no_witnesses(n):
 
 
 def stores_that_were_away_for_one_start_can_be_put_back(n):
-    """That start has gone on from the mirrors, with manifests that lack all tables."""
+    """That start has gone on from the mirrors, with manifests that lack all tables. If one of those tables had a range
+    deletion, the node has stopped at that store instead, and has not opened the next."""
     n.kill(1, 2, 3)
     stores = [(path, f"{server.dir}/away-{path.name}") for server in n.values() for path in pathlib.Path(server.data).glob("state*")]
     for path, away in stores:
         path.rename(away)
     for server in n.values():
         server.spawn()
-    await_that(lambda: all(list(path.glob("*.log")) for path, _ in stores), "the stores have been opened", PATIENCE_S)
+    for server in n.values():
+        own = [path for path, _ in stores if path.parent == pathlib.Path(server.data)]
+        await_that(lambda s=server, own=own: KEPT in s.text() or all(list(path.glob("*.log")) for path in own),
+                   lambda s=server: f"the stores have been opened, or one is doubted:\n{s.text()}", PATIENCE_S)
     n.kill(1, 2, 3)
     for path, away in stores:
-        shutil.rmtree(path)
+        if path.exists():
+            shutil.rmtree(path)
         os.rename(away, path)
     n.start(1, 2, 3)
     await_healed(n, 1)
