@@ -43,18 +43,27 @@ static const char *policy_remedy(struct arena *a, const struct definition *def, 
                         def->sql == &(*p)->using_sql ? "USING" : "WITH CHECK");
 }
 
+static const char *view_remedy(struct arena *a, const Sherd__V1__TableDesc *t, const char *view,
+                               bool must_drop)
+{
+    const char *kind = t->materialized != 0 ? "MATERIALIZED VIEW" : "VIEW";
+    return must_drop || t->materialized != 0
+               ? arena_printf(a,
+                              "DROP %s %s; CREATE %s %s AS ...; -- and again its grants, and "
+                              "whatever the DROP names as depending on it",
+                              kind, view, kind, view)
+               : arena_printf(a, "CREATE OR REPLACE VIEW %s AS ...;", view);
+}
+
 /* NULL for what a partition has from its parent, whose remedy mends both. */
-static const char *table_remedy(const struct exec *x, const struct definition *def)
+static const char *table_remedy(const struct exec *x, const struct definition *def, bool must_drop)
 {
     struct arena *a = x->arena;
     const Sherd__V1__TableDesc *t = def->table;
     const char *table = full_name(x, t->schema_id, t->name);
     switch (def->owner.class) {
     case OBJECT_RULE:
-        return arena_printf(a,
-                            t->materialized != 0 ? "DROP MATERIALIZED VIEW %s;"
-                                                 : "CREATE OR REPLACE VIEW %s AS ...;",
-                            table);
+        return view_remedy(a, t, table, must_drop);
     case OBJECT_DEFAULT: {
         const Sherd__V1__ColumnDesc *c = t->columns[def->owner.part];
         return arena_printf(a, "ALTER TABLE %s ALTER COLUMN %s %s;", table, quote_name(a, c->name),
@@ -81,7 +90,7 @@ static const char *table_remedy(const struct exec *x, const struct definition *d
     case OBJECT_RELATION:
         return "Copy the rows into a table with another partition key.";
     default:
-        return "Drop it, and create it again.";
+        return HINT_CREATE_AGAIN;
     }
 }
 
@@ -119,9 +128,10 @@ static struct status *report(struct survey *s, const struct definition *def, str
         return st;
     }
     const char *error = arena_strdup(x->arena, st->message);
+    bool must_drop = st->hint != NULL && strcmp(st->hint, HINT_CREATE_AGAIN) == 0;
     status_free(st);
     const char *remedy = def->routine != NULL ? routine_remedy(x, def->routine)
-                         : def->table != NULL ? table_remedy(x, def)
+                         : def->table != NULL ? table_remedy(x, def, must_drop)
                                               : domain_remedy(x, def);
     if (remedy != NULL) {
         struct object_ref object = def->owner;

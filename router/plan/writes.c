@@ -356,14 +356,8 @@ struct status *table_write_make(struct fiber *f, const struct plan_env *env, str
     w->check_exprs = ARENA_ARRAY(a, struct expr *, t->n_constraints + t->n_columns + 1);
     for (size_t i = 0; i < t->n_columns; i++) {
         const Sherd__V1__ColumnDesc *c = t->columns[i];
-        /* A value that stays may be older than a constraint that is NOT VALID. */
-        if (!c->dropped && c->domain != 0 &&
-            (touches(d, t, 1, &c->ordinal) || !domain_has_unvalidated_check(env->catalog, c->domain))) {
-            struct call_mark before = calls_mark(env);
+        if (!c->dropped && c->domain != 0 && touches(d, t, 1, &c->ordinal)) {
             TRY(check_domain(f, env, a, c, w));
-            if (!touches(d, t, 1, &c->ordinal)) {
-                calls_exempt(env, before, EXEMPT_UNCHANGED_VALUES);
-            }
         }
     }
     for (size_t i = 0; i < t->n_constraints; i++) {

@@ -352,6 +352,24 @@ def role_constants(old):
         stored_roles.expect_role_constants_refused(c, c.connect_retry(1), upgrade(c, 1, "status")[1])
 
 
+def remedies_work(old):
+    """A view whose columns get other types must be dropped. A domain's refused check lets other columns be updated."""
+    os.environ["SHERDD"] = old
+    with Cluster(1) as c:
+        query(c.connect(1), """CREATE DOMAIN word AS text CONSTRAINT low CHECK (VALUE ~ '(?i:a)');
+            CREATE TABLE t (id int PRIMARY KEY, w word, n int); INSERT INTO t VALUES (1, 'a', 0);
+            CREATE VIEW v AS SELECT ctid AS c FROM t; CREATE MATERIALIZED VIEW m AS SELECT ctid AS c FROM t""")
+        restart(c, 1, SHERDD)
+        conn = c.connect_retry(1)
+        expect(query(conn, "UPDATE t SET n = 1 RETURNING w") == [("a",)], "the update of another column")
+        remedies = query(conn, "SELECT remedy FROM sherd_refused_definitions()")
+        expect(len(remedies) == 3, str(remedies))
+        for remedy, in remedies:
+            query(conn, remedy.replace("...", "SELECT ctid AS c FROM t"))
+        expect(query(conn, "SELECT remedy FROM sherd_refused_definitions()") == [], "the remedies leave something")
+        expect(query(conn, "SELECT id FROM t, v, m WHERE t.ctid = v.c AND v.c = m.c") == [(1,)], "the new views")
+
+
 def star_in_a_row(old):
     """The previous release has stored the star, which must not take in a new column."""
     os.environ["SHERDD"] = old
@@ -407,6 +425,7 @@ if __name__ == "__main__":
              ("jobs that cannot be settled", lambda: old_jobs.table_that_cannot_be_settled(OLD)),
              ("new jobs before the finish", lambda: old_jobs.new_tables_before_the_finish(OLD)),
              ("constants of regrole", lambda: role_constants(OLD)),
+             ("remedies work", lambda: remedies_work(OLD)),
              ("a star in a row", lambda: star_in_a_row(OLD)),
              ("stores beyond memory", lambda: stores_beyond_memory(OLD)),
              ("loads under an old scheduler", lambda: loads_between_releases(OLD, False)),
