@@ -125,6 +125,7 @@ struct analyzer {
     struct inlining *inlining; /* the innermost function whose body is being inlined */
     const PgQuery__FuncCall *from_call; /* the item of FROM that is being analyzed */
     bool is_in_tid_cast;                /* The operand of ctid::tid is being analyzed. */
+    bool compares_ctids; /* The operator that is being made compares a ctid by its key. */
     int ntables;
     size_t margin;   /* bytes that must be left in the arena; 0 = its owner's care */
     /* Expressions of descriptors: columns of this table by ordinal. */

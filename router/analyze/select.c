@@ -14,6 +14,7 @@
 #include "analyze/expr/comparable.h"
 #include "analyze/expr/record.h"
 #include "analyze/expr/row_address.h"
+#include "analyze/expr/row_address_order.h"
 #include "rel_facts.h"
 #include "analyze/parse/trace.h"
 
@@ -153,7 +154,6 @@ static struct status *order_by(struct select_state *q)
             TRY(find_target(q, row_item(sb->node, k), "ORDER BY", &q->sort_targets[q->nsorts]));
             const struct expr *key = q->t.exprs[q->sort_targets[q->nsorts]];
             TRY(at(q->z, comparable_check_order(q->z->env, q->z->a, key->type), key->location));
-            TRY(at(q->z, ctid_check_order(q->z, key->type), key->location));
             q->sorts[q->nsorts] = sort_of(sb);
             TRY(sort_using(q->z, sb, &q->sorts[q->nsorts]));
             q->nsorts++;
@@ -617,6 +617,9 @@ static struct status *select_from_rows(struct analyzer *z, struct scope *sc,
             items[i] = expr_equal(q.groups[k], q.t.exprs[i]) ? NULL : items[i];
         }
     }
+    for (int i = 0; i < q.nsorts; i++) {
+        q.t.exprs[q.sort_targets[i]] = ctid_ordered(z, q.t.exprs[q.sort_targets[i]]);
+    }
     sc->in_having = true;
     if (s->having_clause != NULL) {
         TRY(analyze_cond(z, sc, s->having_clause, "HAVING", &q.having));
@@ -834,6 +837,16 @@ static struct status *setop_cast(struct analyzer *z, struct block *b, const type
     return NULL;
 }
 
+static int add_sort_column(struct analyzer *z, struct rel *sort, struct expr *e)
+{
+    struct rel *p = rel_widen(z->q, sort->left, 1);
+    int var = rel_add_column(z->q, p, "?order?", e);
+    sort->left = p;
+    sort->nvars = p->nvars;
+    sort->vars = p->vars;
+    return var;
+}
+
 /* An expression over the result's columns: one more column below the sort. */
 static struct status *order_expr(struct analyzer *z, struct scope *sc, const PgQuery__Node *n,
                                  struct block *b, struct rel *sort, int *out_var)
@@ -849,11 +862,7 @@ static struct status *order_expr(struct analyzer *z, struct scope *sc, const PgQ
     struct expr *e;
     TRY(analyze_expr(z, names, n, &e));
     TRY(coerce_unknown(z, &e));
-    struct rel *p = rel_widen(z->q, sort->left, 1);
-    *out_var = rel_add_column(z->q, p, "?order?", e);
-    sort->left = p;
-    sort->nvars = p->nvars;
-    sort->vars = p->vars;
+    *out_var = add_sort_column(z, sort, e);
     return NULL;
 }
 
@@ -899,7 +908,8 @@ static struct status *setop_order(struct analyzer *z, struct scope *sc,
         }
         int var = k < 0 ? r->sorts[i].var : out->outs[k];
         TRY(comparable_check_order(z->env, z->a, z->q->vars[var].type));
-        TRY(ctid_check_order(z, z->q->vars[var].type));
+        struct expr *column = query_column(z->q, var), *key = ctid_ordered(z, column);
+        var = key != column ? add_sort_column(z, r, key) : var;
         r->sorts[i] = sort_of(sb);
         TRY(sort_using(z, sb, &r->sorts[i]));
         r->sorts[i].var = var;

@@ -10,7 +10,7 @@
 #include "catalog/collation.h"
 #include "collate.h"
 #include "comparable.h"
-#include "row_address.h"
+#include "row_address_order.h"
 #include "sql/calls.h"
 
 static bool in_list(const int *list, int n, int var)
@@ -332,11 +332,12 @@ static struct status *check_within(struct analyzer *z, const PgQuery__FuncCall *
               fc->location);
 }
 
-static struct status *check_keys(struct analyzer *z, const struct agg_call *call)
+static struct status *check_keys(struct analyzer *z, struct agg_call *call)
 {
     for (int i = 0; i < call->norder; i++) {
         TRY(comparable_check(z->env, z->a, call->order[i].key->type, true));
-        TRY(ctid_check_order(z, call->order[i].key->type));
+        struct expr *test = ctid_order_test(z, call->order[i].key);
+        call->filter = test != NULL ? expr_and(z->a, call->filter, test) : call->filter;
     }
     for (int i = 0; call->is_distinct && i < call->nargs; i++) {
         TRY(comparable_check(z->env, z->a, call->args[i]->type, false));

@@ -5,6 +5,7 @@
 #include "collate.h"
 #include "record.h"
 #include "row_address.h"
+#include "row_address_order.h"
 #include "row_address_test.h"
 #include "user_operators.h"
 
@@ -64,6 +65,7 @@ struct status *make_any(struct analyzer *z, const char *op, struct expr *left, s
         return unsupported(z, location, "arrays of type %s", type_text(z, b.right, -1));
     }
     TRY(coerce(z, array, type_array(b.right), -1, CAST_IMPLICIT, &array));
+    array = ctid_ordered_argument(z, array, b.f);
     *out = expr_bool(z->a, EXPR_ANY_ARRAY, 2, (struct expr *[]){left, array});
     (*out)->func = b.f;
     (*out)->negate = is_all;

@@ -28,6 +28,7 @@
 #include "record.h"
 #include "regclass_literal.h"
 #include "row_address.h"
+#include "row_address_order.h"
 #include "row_address_test.h"
 #include "spatial_types.h"
 #include "sql_json.h"
@@ -319,6 +320,7 @@ struct status *make_op(struct analyzer *z, const char *op, struct expr *left, st
     }
     TRY(coerce(z, right, rt, -1, CAST_IMPLICIT, &args[n++]));
     args[0] = ctid_guard_argument(z, args[0], f);
+    args[n - 1] = n > 1 ? ctid_ordered_argument(z, args[n - 1], f) : args[0];
     struct expr **copy = ARENA_ARRAY(z->a, struct expr *, 2);
     memcpy(copy, args, sizeof(args[0]) * (size_t)n);
     struct expr *e = expr_call(z->a, f, result, n, copy);
@@ -871,7 +873,9 @@ static struct status *node_variadic(struct analyzer *z, struct scope *sc, enum e
     }
     type_oid common, mark = ctid_meet(z, (int)n, args);
     TRY(coerce_common(z, (int)n, args, what, &common));
-    TRY(kind == EXPR_GREATEST ? ctid_check_order(z, common) : NULL);
+    for (size_t i = 0; i < n && kind == EXPR_GREATEST && mark == 0; i++) {
+        args[i] = ctid_ordered(z, args[i]);
+    }
     if (kind == EXPR_GREATEST && !type_is_comparable(NULL, common, true)) {
         return status_sql(INVALID, "42883", "could not identify a comparison function for type %s",
                           type_text(z, common, -1));

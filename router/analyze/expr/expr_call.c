@@ -237,8 +237,6 @@ static struct status *resolve_call(struct analyzer *z, struct scope *sc,
         return at(z, explain_unknown_function(z, &c, st), fc->location);
     }
     TRY(at(z, xid_check_call(z, f, args), fc->location));
-    bool is_extreme = nargs == 1 && (strcmp(name, "min") == 0 || strcmp(name, "max") == 0);
-    TRY(is_extreme ? at(z, ctid_check_order(z, args[0]->type), fc->location) : NULL);
     routine_uses_right(z->env, f->id);
     struct expr **raw = ARENA_ARRAY(z->a, struct expr *, nargs + 1);
     for (int i = 0; i < nargs; i++) {
@@ -247,7 +245,7 @@ static struct status *resolve_call(struct analyzer *z, struct scope *sc,
         raw[i] = ctid_behind(args[i]);
         want[i] = is_like_key && i + norder < nargs ? want[i + norder] : want[i];
         TRY(coerce(z, args[i], want[i], -1, CAST_IMPLICIT, &args[i]));
-        args[i] = ctid_guard_argument(z, args[i], f);
+        args[i] = out_ctid->mark != 0 ? args[i] : ctid_guard_argument(z, args[i], f);
     }
     trace_call(z, fc, f, nargs, raw, args);
     if (f->class == FUNC_AGGREGATE && nargs == 0 && !fc->agg_star) {

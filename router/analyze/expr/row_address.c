@@ -2,12 +2,12 @@
 #include "row_address.h"
 
 #include "analyze/analyze.h"
-#include "analyze/refusal.h"
 #include "analyze/routine/variable.h"
 #include "analyze/select.h"
 #include "collate.h"
 #include "record.h"
 #include "router/router.h"
+#include "row_address_order.h"
 
 /* ---- the session's functions ---- */
 
@@ -18,10 +18,10 @@
     }
 
 static const struct func_def functions[ADDRESS_FUNCTIONS] = {
-    [ADDRESS_GIVE] = FUNCTION("row_address"),   [ADDRESS_GIVE_ALL] = FUNCTION("row_addresses"),
-    [ADDRESS_PEEK] = FUNCTION("address_of"),    [ADDRESS_FOUND] = FUNCTION("only_row"),
-    [ADDRESS_KEYS] = FUNCTION("keys_at"),       [ADDRESS_BOUND] = FUNCTION("key_at"),
-    [ADDRESS_SPLIT] = FUNCTION("split_address")};
+    [ADDRESS_GIVE] = FUNCTION("row_address"),    [ADDRESS_GIVE_ALL] = FUNCTION("row_addresses"),
+    [ADDRESS_PEEK] = FUNCTION("address_of"),     [ADDRESS_FOUND] = FUNCTION("only_row"),
+    [ADDRESS_KEYS] = FUNCTION("keys_at"),        [ADDRESS_BOUND] = FUNCTION("key_at"),
+    [ADDRESS_SPLIT] = FUNCTION("split_address"), [ADDRESS_ORDERED] = FUNCTION("ordered_tid")};
 
 enum address_function address_function_of(const struct func_def *f)
 {
@@ -202,21 +202,22 @@ struct status *ctid_refuse_split(void)
                          "Divide the table by its primary key.");
 }
 
-struct status *ctid_check_order(const struct analyzer *z, type_oid type)
+bool ctid_is_order(const char *op)
 {
-    if (!z->q->has_stored_ctid || (type != TYPE_TID && type != TYPE_TID_ARRAY)) {
-        return NULL;
-    }
-    return refuse_use(z->env,
-                      ctid_misleads("the ctid of a view or a function body has no order",
-                                    "Use the primary key, or a function whose body is a string."));
+    return (op[0] == '<' || op[0] == '>') && (op[1] == '\0' || strcmp(op + 1, "=") == 0);
 }
 
-/* A stored query gets the call also when it is only verified, which then finds it (refused.h). */
+/* A stored query gets its guards also when it is only verified, which then finds them (refused.h). */
+bool ctid_may_be_guarded(const struct analyzer *z)
+{
+    return (!z->env->is_definition || z->env->view != NULL) && z->env->trace == NULL;
+}
+
 static struct expr *guard_parts(struct analyzer *z, struct expr *e)
 {
-    bool is_run = (!z->env->is_definition || z->env->view != NULL) && z->env->trace == NULL;
-    return is_run && shows_address(z, e) ? address_expr(z, ADDRESS_SPLIT, e->type, 1, &e) : e;
+    return ctid_may_be_guarded(z) && shows_address(z, e)
+               ? address_expr(z, ADDRESS_SPLIT, e->type, 1, &e)
+               : e;
 }
 
 struct expr *ctid_guard_cast(struct analyzer *z, struct expr *e, type_oid to)
@@ -238,7 +239,7 @@ struct expr *ctid_guard_argument(struct analyzer *z, struct expr *e, const struc
             return type_is_string(e->type) ? guard_parts(z, e) : e;
         }
     }
-    return e;
+    return ctid_ordered_argument(z, e, f);
 }
 
 /* ---- values that meet ---- */

@@ -9,6 +9,7 @@
  *
  *   row_address.c        the mark, casts, parts of addresses, result columns, and common types
  *   row_address_call.c   arguments of functions
+ *   row_address_order.c  sorting, which an address refuses
  *   row_address_test.c   operators, and the conditions by which the primary index finds the rows
  *
  * session/functions/row_addresses.h computes addresses, and finds the keys behind them. A stored
@@ -27,6 +28,7 @@ enum address_function {
     ADDRESS_PEEK,     /* (key): the same without remembering it */
     ADDRESS_FOUND,    /* (test, key): the test, unless another key has the same address */
     ADDRESS_SPLIT,    /* (text of an address): fails with ctid_refuse_split() */
+    ADDRESS_ORDERED,  /* (value [, key]): the value, unless the last argument holds an address */
     /* (tid[], field or -1, NULL of each field's type...): the keys, or that field of each. NULL if one
      * is unknown. */
     ADDRESS_KEYS,
@@ -67,8 +69,10 @@ struct expr *ctid_guard_argument(struct analyzer *z, struct expr *e, const struc
 /* The errors for a use of ctid as a physical address, which would miss rows. */
 struct status *ctid_misleads(const char *message, const char *hint) STATUS_MUST_CHECK;
 struct status *ctid_refuse_split(void) STATUS_MUST_CHECK;
-/* For a value that is sorted, or compared by its order. A definition's ctid would sort by its hash. */
-struct status *ctid_check_order(const struct analyzer *z, type_oid type) STATUS_MUST_CHECK;
+/* Whether the expression will run with a session. Those of a table, such as the key of an index, do not. */
+bool ctid_may_be_guarded(const struct analyzer *z);
+/* Whether the operator is <, <=, > or >=. */
+bool ctid_is_order(const char *op);
 /* Whether the keys in two marked expressions are equal exactly if their addresses are. */
 bool ctid_have_same_key(const struct expr *x, const struct expr *y);
 /* The fields of a table's ctid if that is a record, and otherwise 0. */

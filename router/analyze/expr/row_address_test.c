@@ -31,6 +31,16 @@ static struct expr *array_of(struct analyzer *z, int n, struct expr **addresses)
     return e;
 }
 
+/* make_op() without the guards of row_address_order.h. */
+static struct status *own_op(struct analyzer *z, const char *op, struct expr *left,
+                             struct expr *right, int location, struct expr **out)
+{
+    z->compares_ctids = true;
+    struct status *st = make_op(z, op, left, right, location, out);
+    z->compares_ctids = false;
+    return st;
+}
+
 /* ---- lists ---- */
 
 /* Adds `keys IS NULL OR subject = ANY (keys)`, by which the primary index finds the rows. */
@@ -119,7 +129,7 @@ static struct status *compare_order(struct analyzer *z, const char *op, struct e
                            expr_const(z->a, TYPE_XID, datum_int(is_behind_row ? UINT32_MAX : 0)),
                            expr_const(z->a, TYPE_BOOL, datum_bool(by_address != NULL))};
     struct expr *by_key = NULL, *bound = address_expr(z, ADDRESS_BOUND, TYPE_RECORD, 4, args);
-    TRY(make_op(z, op, ctid_as_key(z, key), bound, -1, &by_key));
+    TRY(own_op(z, op, ctid_as_key(z, key), bound, -1, &by_key));
     if (by_address == NULL) {
         *out = by_key;
         return NULL;
@@ -147,35 +157,12 @@ static const char *mirrored(const char *op)
     return NULL;
 }
 
-static bool is_bound(const struct expr *e)
-{
-    return is_same_for_all_rows(e) && !expr_has_kind(e, EXPR_SUBPLAN);
-}
-
-static bool is_order(const char *op)
-{
-    return mirrored(op) != NULL && strcmp(op, mirrored(op)) != 0;
-}
-
 /* ctid sorts by its key, and a tid by its number, so a program that mixes the two would miss rows. */
 static struct status *refuse_order(const struct analyzer *z)
 {
     return refuse_use(z->env, ctid_misleads("a ctid cannot be compared by its order in this form",
                                             "Compare the table's own ctid with one value or with "
                                             "another ctid, or use the primary key."));
-}
-
-/* A ctid that has become an address in a definition, or a computed tid that may come from a view. */
-static bool is_stored_ctid(const struct analyzer *z, const struct expr *e)
-{
-    const struct query *q = z->q;
-    bool is_computed =
-        e->kind == EXPR_COLUMN && e->type == TYPE_TID && q->vars[e->index].table_oid == 0;
-    bool is = ctid_behind((struct expr *)e) != e;
-    for (int i = 0; is_computed && i < q->ndeps && !is; i++) {
-        is = table_is_view(q->deps[i]);
-    }
-    return is;
 }
 
 static struct status *compare(struct analyzer *z, const char *op, struct expr *key,
@@ -190,10 +177,10 @@ static struct status *compare(struct analyzer *z, const char *op, struct expr *k
         *out = expr_and(z->a, test, *out);
         return NULL;
     }
-    TRY(is_order(op) && other->kind == EXPR_COLUMN && other->type == TYPE_TID ? refuse_order(z)
-                                                                              : NULL);
+    TRY(ctid_is_order(op) && other->kind == EXPR_COLUMN && other->type == TYPE_TID ? refuse_order(z)
+                                                                                   : NULL);
     TRY(coerce(z, other, TYPE_TID, -1, CAST_IMPLICIT, &other));
-    TRY(make_op(z, op, address_expr(z, ADDRESS_PEEK, TYPE_TID, 1, &key), other, location, &test));
+    TRY(own_op(z, op, address_expr(z, ADDRESS_PEEK, TYPE_TID, 1, &key), other, location, &test));
     if (is_equality) {
         return find_rows(z, key, array_of(z, 1, &other), test, out);
     }
@@ -212,7 +199,7 @@ static struct status *between_keys(struct analyzer *z, const char *op, struct ex
     if (mirrored(op) == NULL && !has_array) {
         return make_op(z, op, ctid_as_address(z, left), ctid_as_address(z, right), location, out);
     }
-    TRY(IMPLIED(z, make_op(z, op, ctid_as_key(z, left), ctid_as_key(z, right), location, out)));
+    TRY(IMPLIED(z, own_op(z, op, ctid_as_key(z, left), ctid_as_key(z, right), location, out)));
     *out = ctid_marked(*out, strcmp(op, "||") == 0 ? TYPE_TID_ARRAY : 0);
     return NULL;
 }
@@ -221,14 +208,8 @@ struct status *ctid_op(struct analyzer *z, const char *op, struct expr *left, st
                        int location, struct expr **out)
 {
     *out = NULL;
-    if (left == NULL) {
+    if (left == NULL || (query_ctid(z->q, left) == 0 && query_ctid(z->q, right) == 0)) {
         return NULL;
-    }
-    if (query_ctid(z->q, left) == 0 && query_ctid(z->q, right) == 0) {
-        bool has_bound = is_order(op) && ((is_stored_ctid(z, left) && is_bound(right)) ||
-                                          (is_stored_ctid(z, right) && is_bound(left)));
-        TRY(has_bound ? refuse_order(z) : NULL);
-        return is_order(op) && left->type == right->type ? ctid_check_order(z, left->type) : NULL;
     }
     bool is_left = query_ctid(z->q, left) != 0;
     struct expr *key = is_left ? left : right, *other = is_left ? right : left;
@@ -246,12 +227,11 @@ struct status *ctid_any(struct analyzer *z, const char *op, struct expr *left, s
 {
     type_oid mark = query_ctid(z->q, left), array_mark = query_ctid(z->q, array);
     *out = NULL;
-    TRY(is_order(op) ? ctid_check_order(z, left->type) : NULL);
     if ((mark == 0 && array_mark == 0) ||
         (mark == TYPE_TID && array_mark == TYPE_TID_ARRAY && ctid_have_same_key(left, array))) {
         return NULL;
     }
-    TRY(is_order(op) ? refuse_order(z) : NULL);
+    TRY(ctid_is_order(op) ? refuse_order(z) : NULL);
     if (mark != TYPE_TID || !is_address(array, TYPE_TID_ARRAY)) {
         return make_any(z, op, ctid_as_address(z, left), ctid_as_address(z, array), is_all,
                         location, out);

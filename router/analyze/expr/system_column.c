@@ -12,6 +12,7 @@
 #include "system_column.h"
 
 #include "analyze/refusal.h"
+#include "analyze/refused.h"
 #include "analyze/routine/routines.h"
 #include "catalog/inherit.h"
 #include "catalog/system.h"
@@ -181,7 +182,6 @@ static struct status *stored_address(struct analyzer *z, const struct rel *table
                             expr_const(z->a, TYPE_TEXT, datum_bytes(slice_str("SELECT")))};
     TRY(IMPLIED(z, make_call(z, "has_table_privilege", 2, asked, -1, &args[1])));
     *io = address_expr(z, ADDRESS_GIVE, TYPE_TID, 2, args);
-    z->q->has_stored_ctid = true;
     return NULL;
 }
 
@@ -209,7 +209,7 @@ static struct status *ctid_of(struct analyzer *z, struct scope *sc, struct scope
         if (z->env->trace == NULL) {
             return status_hint(
                 status_new(UNSUPPORTED, "a definition takes ctid for the primary key"),
-                "Drop it, and create it again.");
+                HINT_CREATE_AGAIN);
         }
         *out = n == 1 ? columns[0] : of_row(z, columns[0], record_make(z, n, columns, names, -1));
         return NULL;

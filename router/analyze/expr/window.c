@@ -11,7 +11,7 @@
 #include "catalog/collation.h"
 #include "collate.h"
 #include "comparable.h"
-#include "row_address.h"
+#include "row_address_order.h"
 #include "sql/calls.h"
 #include "analyze/expr/row_collation.h"
 
@@ -155,7 +155,7 @@ static struct status *definition_expr(struct analyzer *z, struct scope *sc, cons
     TRY(window_refuse(z, sc, *out, "42P20",
                       "window functions are not allowed in window definitions"));
     TRY(coerce_unknown(z, out));
-    TRY(is_sorted ? at(z, ctid_check_order(z, (*out)->type), (*out)->location) : NULL);
+    *out = is_sorted ? ctid_ordered(z, *out) : *out;
     return at(z, comparable_check(z->env, z->a, (*out)->type, is_sorted), (*out)->location);
 }
 

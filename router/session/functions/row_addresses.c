@@ -1,8 +1,10 @@
 /* See row_addresses.h. */
 #include "row_addresses.h"
 
+#include "analyze/expr/row_address_order.h"
 #include "base/mem.h"
 #include "base/scoped.h"
+#include "base/stack.h"
 #include "base/turn.h"
 #include "sql/array.h"
 #include "sql/codec.h"
@@ -26,8 +28,6 @@ struct book_entry {
     uint64_t number;
     uint64_t check; /* more bits of the hash, which tell two keys of one address apart */
     bool is_ambiguous;
-    bool
-        is_from_definition; /* A view or a body, which sorts addresses as numbers, gave it out last. */
     struct datum key;
     uint8_t bytes[]; /* of key */
 };
@@ -191,7 +191,7 @@ static struct status *check_page_bound(struct session *s, uint64_t number)
 
 /* ---- from keys to addresses ---- */
 
-static struct status *address_of(struct session *s, enum address_function which, bool is_stored,
+static struct status *address_of(struct session *s, enum address_function which,
                                  const struct datum *key, struct arena *a, struct datum *out)
 {
     if (key->is_null) {
@@ -201,7 +201,7 @@ static struct status *address_of(struct session *s, enum address_function which,
     uint64_t number = 0, check = 0;
     TRY(number_of_key(a, key, &number, &check));
     if (which == ADDRESS_GIVE) {
-        remember(s, number, check, key)->is_from_definition = is_stored;
+        (void)remember(s, number, check, key);
         note_page(s, number);
     } else if (which == ADDRESS_FOUND) {
         TRY(refuse_ambiguous(remember(s, number, check, key)));
@@ -223,7 +223,7 @@ static struct status *addresses_of(struct session *s, const struct datum *keys, 
     TRY(arena_reserve(a, 4 * sizeof(struct datum) * (size_t)array_count(keys)));
     struct datum *v = array_elements(a, keys, &n);
     for (int i = 0; i < n; i++) {
-        TRY(address_of(s, ADDRESS_GIVE, false, &v[i], a, &v[i]));
+        TRY(address_of(s, ADDRESS_GIVE, &v[i], a, &v[i]));
         TRY(i % TURN_LOOK_EACH == TURN_LOOK_EACH - 1 ? turn_share_here() : NULL);
     }
     *out = array_build_shape(a, TYPE_TID, v, &shape);
@@ -321,12 +321,30 @@ static struct status *bound_at(struct session *s, const struct datum *args, stru
                              "Only a comparison of tids with = finds a row by an address that "
                              "another session has read.");
     }
-    if (args[3].i != 0 && look_up(s->addresses, number)->is_from_definition) {
-        return ctid_misleads("the ctid of a view or a function cannot be the bound of a range",
-                             "Select the ctid from the table, or use the primary key.");
-    }
     key.v[key.n - 1] = args[2];
     return composite_build(a, &key, out);
+}
+
+/* ---- sorting ---- */
+
+// NOLINTNEXTLINE(misc-no-recursion): it checks the stack
+static struct status *refuse_addresses(struct arena *a, type_oid type, const struct datum *d)
+{
+    struct composite parts = {};
+    if (d->is_null || type == TYPE_TID) {
+        return number_of(d) != NO_ADDRESS ? ctid_refuse_order() : NULL;
+    }
+    TRY(stack_check());
+    if (type_element(type) != 0) {
+        parts.v = array_elements(a, d, &parts.n);
+    } else if (type_is_record(type)) {
+        TRY(composite_read(a, d, &parts));
+    }
+    for (int i = 0; i < parts.n; i++) {
+        TRY(refuse_addresses(a, parts.types != NULL ? parts.types[i] : type_element(type),
+                             &parts.v[i]));
+    }
+    return NULL;
 }
 
 /* ---- calls ---- */
@@ -336,12 +354,14 @@ struct status *address_call(struct session *s, enum address_function which,
 {
     switch (which) {
     case ADDRESS_FOUND:
-        TRY(!args[0].is_null && args[0].i != 0 ? address_of(s, which, false, &args[1], a, out)
-                                               : NULL);
+        TRY(!args[0].is_null && args[0].i != 0 ? address_of(s, which, &args[1], a, out) : NULL);
         *out = args[0];
         return NULL;
     case ADDRESS_SPLIT:
         return ctid_refuse_split();
+    case ADDRESS_ORDERED:
+        *out = args[0];
+        return refuse_addresses(a, (type_oid)args[2 * nargs - 1].i, &args[nargs - 1]);
     case ADDRESS_BOUND:
         return bound_at(s, args, a, out);
     case ADDRESS_KEYS:
@@ -351,6 +371,6 @@ struct status *address_call(struct session *s, enum address_function which,
     default:
         return nargs > 1 && (args[1].is_null || args[1].i == 0)
                    ? refuse_hidden_version()
-                   : address_of(s, which, nargs > 1, args, a, out);
+                   : address_of(s, which, args, a, out);
     }
 }

@@ -227,10 +227,11 @@ def ranges_of_blocks_fail(c):
         query(conn, "UPDATE far SET k = k")
         same([query(conn, f"SELECT count(*) FROM far WHERE ctid {op} %s", [last])[0][0] for op in ("<", "<=", ">", ">=")], [8, 9, 2, 3])
     query(conn, "CREATE TABLE paged (k text PRIMARY KEY); INSERT INTO paged SELECT generate_series(1, 100)")
-    (peak, address), = query(conn, """SELECT n, t FROM (SELECT row_number() OVER w n, ctid::text::tid t, lag(ctid::text::tid) OVER w a,
-                                                             lead(ctid::text::tid) OVER w b FROM paged WINDOW w AS (ORDER BY k)) x
-                                      WHERE t > a AND t > b LIMIT 1""")
-    query(conn, f"SELECT ctid FROM paged ORDER BY ctid OFFSET {peak - 2} LIMIT 3")  # Its greatest tid is in its middle.
+    addresses = [address for address, in query(conn, "SELECT ctid FROM paged ORDER BY k")]
+    numbers = [[int(part) for part in address.strip("()").split(",")] for address in addresses]
+    peak = next(i for i in range(1, 99) if numbers[i - 1] < numbers[i] > numbers[i + 1])
+    address = addresses[peak]
+    query(conn, f"SELECT ctid FROM paged ORDER BY ctid OFFSET {peak - 1} LIMIT 3")  # Its greatest tid is in its middle.
     refused(conn, f"SELECT FROM paged WHERE ctid > '{address}'", "0A000")
     page = [address for address, in query(conn, "SELECT ctid FROM paged ORDER BY ctid LIMIT 50")]
     same([len(query(conn, "SELECT k FROM paged WHERE ctid > %s", [bound])) for bound in page], list(range(99, 49, -1)))
@@ -403,8 +404,8 @@ def definitions(c):
                 "SELECT d.k FROM defined d, defined e WHERE d.ctid < e.ctid", "SELECT ctid c FROM defined UNION SELECT NULL ORDER BY 1",
                 "SELECT k FROM defined WHERE ctid <= ALL (SELECT ctid FROM defined)", "SELECT max(ARRAY[ctid]) FROM defined"):
         query(conn, sql)  # It sorts by the key, but a definition would sort by the hash.
-        refused(conn, f"CREATE VIEW sorted AS {sql}", "0A000")
-        refused(conn, f"CREATE PROCEDURE sorted() BEGIN ATOMIC {sql}; END", "0A000")
+        refused(conn, f"CREATE VIEW in_order AS {sql}; TABLE in_order", "0A000")
+        refused(conn, f"CREATE PROCEDURE sorted() BEGIN ATOMIC {sql}; END; CALL sorted()", "0A000")
     refused(conn, "SELECT t FROM firsts ORDER BY ctid", "0A000")
     (address,), = query(conn, "SELECT ctid FROM defined WHERE k = 1")
     for _ in range(2):
@@ -413,6 +414,49 @@ def definitions(c):
         query(conn, f"CREATE OR REPLACE VIEW firsts AS {view} {function}")
     refused(conn, "SELECT FROM firsts WHERE ctid BETWEEN '(0,0)' AND '(1000,0)'", "0A000")
     refused(conn, "SELECT FROM defined WHERE ctid > (SELECT max(ctid) FROM firsts)", "0A000")
+
+
+ORDERS = """SELECT k FROM v ORDER BY c
+SELECT DISTINCT c FROM v ORDER BY 1 DESC LIMIT 1
+SELECT DISTINCT ON (c) k FROM v ORDER BY c, k
+SELECT c, count(*) FROM v GROUP BY 1 HAVING c IS NOT NULL ORDER BY 1
+SELECT c FROM v UNION SELECT NULL ORDER BY 1
+SELECT k FROM v ORDER BY v
+SELECT k FROM (SELECT ARRAY[ROW(ROW(c))] AS deep, k FROM v) x ORDER BY deep
+SELECT min(c), max(ARRAY[c]) FROM v
+SELECT max(c) OVER () FROM v
+SELECT rank() OVER (ORDER BY c) FROM v
+SELECT array_agg(k ORDER BY c) FILTER (WHERE k > 0) FROM v
+SELECT array_agg(DISTINCT c ORDER BY c) FROM v
+SELECT percentile_disc(0.5) WITHIN GROUP (ORDER BY c) FROM v
+SELECT least(c, c) FROM v
+SELECT count(*) FROM v WHERE c BETWEEN '(0,0)' AND '(1000,0)'
+SELECT count(*) FROM v WHERE '(1000,0)' > c
+SELECT count(*) FROM v WHERE '(0,2)' < ANY (ARRAY[c])
+SELECT count(*) FROM v WHERE c <= ALL (SELECT c FROM v)
+SELECT count(*) FROM v a, v b WHERE (a.c, a.k) < (b.c, b.k)
+SELECT count(*) FROM v a, v b WHERE a < b
+SELECT count(*) FROM v a, v b WHERE tidlt(a.c, b.c)
+SELECT sum(bttidcmp(a.c, b.c)) FROM v a, v b"""
+
+
+def addresses_have_no_order(c):
+    """However a ctid has become a value. Other tids sort, and addresses can still be grouped and joined."""
+    conn = c.connect()
+    query(conn, """CREATE TABLE source (k int PRIMARY KEY); INSERT INTO source VALUES (1), (2), (3);
+                   CREATE TABLE saved AS SELECT ctid AS c, k FROM source; CREATE INDEX ON saved (c);
+                   CREATE TABLE own AS SELECT format('(0,%s)', k)::tid AS c, k FROM source;
+                   CREATE FUNCTION address(n int) RETURNS tid BEGIN ATOMIC SELECT ctid FROM source WHERE k = n; END""")
+    for rows in "TABLE saved", "SELECT address(k) c, k FROM source", "SELECT ctid::text::tid c, k FROM source", "TABLE own":
+        for sql in ORDERS.splitlines():
+            if "own" in rows:
+                query(conn, f"WITH v AS ({rows}) {sql}")
+            else:
+                refused(conn, f"WITH v AS ({rows}) {sql}", "0A000")
+        same(query(conn, f"WITH v AS ({rows}) SELECT count(DISTINCT c) FROM v JOIN (SELECT c FROM v GROUP BY c) x USING (c)"), [(3,)])
+    refused(conn, "SELECT k FROM (SELECT ctid, k FROM source) x ORDER BY x", "0A000")
+    refused(conn, "SELECT tidlt(a.ctid, b.ctid) FROM source a, source b", "0A000")
+    same(query(conn, "SELECT k FROM own ORDER BY own DESC"), [(3,), (2,), (1,)])
 
 
 def postgres_fdw(c):
@@ -443,6 +487,6 @@ if __name__ == "__main__":
         code = run_cases([(f.__name__, lambda f=f: f(cluster))
                           for f in (every_kind_of_key, tid_everywhere, read_by_key, ranges_of_blocks_fail, parts_of_addresses_fail,
                                     changed_rows, changed_during_a_wait, partitions, found_by_the_index, equal_values,
-                                    hidden_columns, definitions, postgres_fdw)
+                                    hidden_columns, definitions, addresses_have_no_order, postgres_fdw)
                           if f.__name__ in sys.argv or len(sys.argv) == 1])
     sys.exit(code)
