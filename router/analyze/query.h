@@ -301,6 +301,8 @@ struct query {
     struct authority by;   /* of its struct plan_env, and so is the next */
     bool refuses_policies;
     bool has_locks;
+    bool has_stored_ctid;     /* A definition in it reads ctid, which is a plain tid there. */
+    bool orders_tids;         /* It sorts values of the type tid, or compares them by their order. */
     bool names_snapshot;      /* it calls pg_current_snapshot(), which must be of the present */
     bool reads_transitions;   /* it names a transition table of the running trigger */
     bool wants_values;        /* a literal means something else than a parameter of its type */

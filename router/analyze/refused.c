@@ -6,6 +6,8 @@
 #include "analyze/expr/domain.h"
 #include "analyze/expr/role_constant.h"
 #include "analyze/expr/row_address.h"
+#include "analyze/expr/row_address_order.h"
+#include "analyze/routine/sql_body.h"
 #include "analyze/routine/triggers.h"
 #include "base/stack.h"
 #include "catalog/collation.h"
@@ -120,6 +122,7 @@ static struct status *verify_query(struct analyzer *z, const char *sql)
     struct block block;
     TRY(select_parse(z, sql, &select));
     TRY(analyze_select(z, NULL, select, &block, NULL));
+    TRY(ctid_check_definition(z));
     TRY(verify_rel(z, block.rel));
     for (int i = 0; i < z->q->nsubplans; i++) {
         TRY(verify_rel(z, z->q->subplans[i]->rel));
@@ -130,8 +133,8 @@ static struct status *verify_query(struct analyzer *z, const char *sql)
     return NULL;
 }
 
-static struct status *verify_routine(const struct plan_env *env, struct arena *a,
-                                     const struct definition *def)
+static struct status *verify_roles(const struct plan_env *env, struct arena *a,
+                                   const struct definition *def)
 {
     struct analyzed_definition found;
     TRY(definition_analyze(env, a, def, &found));
@@ -141,12 +144,27 @@ static struct status *verify_routine(const struct plan_env *env, struct arena *a
     return NULL;
 }
 
+/* One statement of a BEGIN ATOMIC body. */
+static struct status *verify_body(struct fiber *f, struct plan_env *env, struct arena *a,
+                                  const struct definition *def)
+{
+    struct query q = {.arena = a};
+    struct analyzer z = {.q = &q, .a = a, .f = f, .env = env};
+    struct parsed *parsed = NULL;
+    env->view = sources_as_view(a, *def->sources, *def->n_sources);
+    TRY(definition_enter(env, a, def));
+    TRY(parse_sql(f, slice_str(*def->sql), &parsed));
+    struct status *st = parsed_count(parsed) == 1
+                            ? analyze_stored(&z, parsed_node(parsed, 0))
+                            : status_new(CORRUPT, "a stored text is not one statement");
+    parsed_free(parsed);
+    return st;
+}
+
 struct status *definition_verify(struct fiber *f, const struct plan_env *env, struct arena *a,
                                  const struct definition *def)
 {
-    if (def->routine != NULL) {
-        return verify_routine(env, a, def);
-    }
+    TRY(def->routine != NULL ? verify_roles(env, a, def) : NULL);
     struct type_io io = catalog_io(env);
     struct plan_env own = *env;
     own.io = &io;
@@ -155,6 +173,9 @@ struct status *definition_verify(struct fiber *f, const struct plan_env *env, st
     own.trace = NULL;
     own.literals = NULL;
     own.variables = NULL;
+    if (def->routine != NULL) {
+        return def->sources != NULL ? verify_body(f, &own, a, def) : NULL;
+    }
     if (def->sources != NULL) {
         struct query q = {.arena = a};
         struct analyzer z = {.q = &q, .a = a, .f = f, .env = &own, .params_fixed = true};

@@ -7,8 +7,8 @@
 /* The hint for a definition whose columns get other types when it is mended, so that it cannot be replaced. */
 #define HINT_CREATE_AGAIN "Drop it, and create it again."
 
-/* Returns the error that a use of the definition gets. It calls no function of a user. In a routine, it finds
- * only constants of the type regrole. */
+/* Returns the error that a use of the definition gets. It calls no function of a user. In a routine whose
+ * body is a string, it finds only constants of the type regrole. */
 struct status *definition_verify(struct fiber *f, const struct plan_env *env, struct arena *a,
                                  const struct definition *def) STATUS_MUST_CHECK;
 /* 2201B if e has a constant regular expression that is invalid. Analysis does not compile those. */

@@ -43,16 +43,26 @@ static const char *policy_remedy(struct arena *a, const struct definition *def, 
                         def->sql == &(*p)->using_sql ? "USING" : "WITH CHECK");
 }
 
+/* A new definition replaces the options too, and without them a view would show or accept more rows. */
+static const char *view_options(struct arena *a, const Sherd__V1__TableDesc *t)
+{
+    static const char *const checks[] = {"", ", check_option = local", ", check_option = cascaded"};
+    const char *all =
+        arena_printf(a, "%s%s%s", t->security_barrier ? ", security_barrier" : "",
+                     t->security_invoker ? ", security_invoker" : "", checks[t->check_option]);
+    return all[0] == '\0' ? "" : arena_printf(a, " WITH (%s)", all + strlen(", "));
+}
+
 static const char *view_remedy(struct arena *a, const Sherd__V1__TableDesc *t, const char *view,
                                bool must_drop)
 {
     const char *kind = t->materialized != 0 ? "MATERIALIZED VIEW" : "VIEW";
     return must_drop || t->materialized != 0
                ? arena_printf(a,
-                              "DROP %s %s; CREATE %s %s AS ...; -- and again its grants, and "
-                              "whatever the DROP names as depending on it",
-                              kind, view, kind, view)
-               : arena_printf(a, "CREATE OR REPLACE VIEW %s AS ...;", view);
+                              "DROP %s %s; CREATE %s %s%s AS ...; -- Its owner, grants, indexes, "
+                              "triggers and dependent objects must be restored too.",
+                              kind, view, kind, view, view_options(a, t))
+               : arena_printf(a, "CREATE OR REPLACE VIEW %s%s AS ...;", view, view_options(a, t));
 }
 
 /* NULL for what a partition has from its parent, whose remedy mends both. */

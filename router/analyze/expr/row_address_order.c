@@ -2,6 +2,7 @@
 #include "row_address_order.h"
 
 #include "analyze/analyze.h"
+#include "analyze/refusal.h"
 #include "record.h"
 #include "row_address.h"
 
@@ -25,9 +26,12 @@ static bool may_hold_address(struct analyzer *z, type_oid type, int32_t typmod)
 
 static bool needs_guard(struct analyzer *z, const struct expr *e)
 {
-    return (type_is_record(e->type) || type_element(e->type) != 0 || e->type == TYPE_TID) &&
-           ctid_may_be_guarded(z) && !z->env->is_sealed && !z->compares_ctids &&
-           query_ctid(z->q, e) == 0 && may_hold_address(z, e->type, e->typmod);
+    if (z->compares_ctids || query_ctid(z->q, e) != 0) {
+        return false;
+    }
+    z->q->orders_tids |= e->type == TYPE_TID || e->type == TYPE_TID_ARRAY;
+    return ctid_may_be_guarded(z) && !z->env->is_sealed && z->table_expr == NULL &&
+           may_hold_address(z, e->type, e->typmod);
 }
 
 struct expr *ctid_ordered(struct analyzer *z, struct expr *e)
@@ -44,9 +48,9 @@ struct expr *ctid_ordered(struct analyzer *z, struct expr *e)
 struct expr *ctid_ordered_argument(struct analyzer *z, struct expr *e, const struct func_def *f)
 {
     static const char *const names[] = {
-        "min",         "max",        "tidlarger",    "tidsmaller",    "bttidcmp",
-        "btrecordcmp", "btarraycmp", "array_larger", "array_smaller", "array_sort"};
-    if (!needs_guard(z, e)) {
+        "min",        "max",          "tidlarger",     "tidsmaller", "bttidcmp",    "btrecordcmp",
+        "btarraycmp", "array_larger", "array_smaller", "array_sort", "width_bucket"};
+    if (e->type != TYPE_TID && type_element(e->type) == 0 && !type_is_record(e->type)) {
         return e;
     }
     bool compares = f->op != NULL && ctid_is_order(f->op);
@@ -67,4 +71,14 @@ struct status *ctid_refuse_order()
     return ctid_misleads("a ctid has no order once it is stored or passed on as a value",
                          "Sort or compare the ctid in the query that reads its table, or use the "
                          "primary key.");
+}
+
+struct status *ctid_check_definition(const struct analyzer *z)
+{
+    return z->q->has_stored_ctid && z->q->orders_tids
+               ? refuse_use(
+                     z->env,
+                     ctid_misleads("the ctid of a view or a function body has no order",
+                                   "Use the primary key, or a function whose body is a string."))
+               : NULL;
 }

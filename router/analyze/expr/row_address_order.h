@@ -11,6 +11,8 @@ struct expr *ctid_ordered(struct analyzer *z, struct expr *e);
 struct expr *ctid_ordered_argument(struct analyzer *z, struct expr *e, const struct func_def *f);
 /* The same for an aggregate's sort key, as a condition that is true. NULL if none is needed. */
 struct expr *ctid_order_test(struct analyzer *z, struct expr *key);
+/* After the analysis of a stored query. Refuses it at once if it reads a ctid and sorts tids. */
+struct status *ctid_check_definition(const struct analyzer *z) STATUS_MUST_CHECK;
 struct status *ctid_refuse_order() STATUS_MUST_CHECK;
 
 #endif

@@ -182,6 +182,7 @@ static struct status *stored_address(struct analyzer *z, const struct rel *table
                             expr_const(z->a, TYPE_TEXT, datum_bytes(slice_str("SELECT")))};
     TRY(IMPLIED(z, make_call(z, "has_table_privilege", 2, asked, -1, &args[1])));
     *io = address_expr(z, ADDRESS_GIVE, TYPE_TID, 2, args);
+    z->q->has_stored_ctid = true;
     return NULL;
 }
 

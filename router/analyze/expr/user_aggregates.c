@@ -7,6 +7,7 @@
 #include "catalog/routine_uses.h"
 #include "collate.h"
 #include "sql/agg_steps.h"
+#include "row_address_order.h"
 
 static struct status *bind_state_type(const struct analyzer *z, const struct routine *r,
                                       type_oid *io_type)
@@ -134,6 +135,10 @@ struct status *analyze_user_aggregate(struct analyzer *z, struct scope *sc,
     }
     TRY(routine_arguments(z, c, m, &r, &args));
     TRY(bind_steps(z, r, args));
+    const struct func_def *step = func_by_id(r->desc->aggregate->plain->step_id);
+    for (int i = 0; step != NULL && i < r->ninputs; i++) {
+        args[i] = ctid_ordered_argument(z, args[i], step);
+    }
     trace_call(z, fc, &r->func, c->n, c->args, m->is_packed ? c->args : args);
     if (routine_token(c->schema) == 0) {
         note_binding(z, (struct literal){.location = fc->location, .routine = m->desc->id});

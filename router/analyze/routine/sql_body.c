@@ -1,6 +1,7 @@
 /* See sql_body.h. */
 #include "sql_body.h"
 
+#include "analyze/expr/row_address_order.h"
 #include "analyze/expr/collate.h"
 #include "analyze/expr/lost_domain.h"
 #include "analyze/expr/record.h"
@@ -362,5 +363,6 @@ struct status *analyze_stored(struct analyzer *z, const PgQuery__Node *n)
     TRY(n->node_case == PG_QUERY__NODE__NODE_SELECT_STMT
             ? analyze_select(z, NULL, n->select_stmt, &block, NULL)
             : analyze_dml(z, n));
-    return analyze_unread_ctes(z);
+    TRY(analyze_unread_ctes(z));
+    return ctid_check_definition(z);
 }

@@ -404,8 +404,8 @@ def definitions(c):
                 "SELECT d.k FROM defined d, defined e WHERE d.ctid < e.ctid", "SELECT ctid c FROM defined UNION SELECT NULL ORDER BY 1",
                 "SELECT k FROM defined WHERE ctid <= ALL (SELECT ctid FROM defined)", "SELECT max(ARRAY[ctid]) FROM defined"):
         query(conn, sql)  # It sorts by the key, but a definition would sort by the hash.
-        refused(conn, f"CREATE VIEW in_order AS {sql}; TABLE in_order", "0A000")
-        refused(conn, f"CREATE PROCEDURE sorted() BEGIN ATOMIC {sql}; END; CALL sorted()", "0A000")
+        refused(conn, f"CREATE VIEW in_order AS {sql}", "0A000")
+        refused(conn, f"CREATE PROCEDURE sorted() BEGIN ATOMIC {sql}; END", "0A000")
     refused(conn, "SELECT t FROM firsts ORDER BY ctid", "0A000")
     (address,), = query(conn, "SELECT ctid FROM defined WHERE k = 1")
     for _ in range(2):
@@ -437,6 +437,8 @@ SELECT count(*) FROM v WHERE c <= ALL (SELECT c FROM v)
 SELECT count(*) FROM v a, v b WHERE (a.c, a.k) < (b.c, b.k)
 SELECT count(*) FROM v a, v b WHERE a < b
 SELECT count(*) FROM v a, v b WHERE tidlt(a.c, b.c)
+SELECT width_bucket(c, ARRAY[c]) FROM v
+SELECT latest(c) FROM v
 SELECT sum(bttidcmp(a.c, b.c)) FROM v a, v b"""
 
 
@@ -446,6 +448,8 @@ def addresses_have_no_order(c):
     query(conn, """CREATE TABLE source (k int PRIMARY KEY); INSERT INTO source VALUES (1), (2), (3);
                    CREATE TABLE saved AS SELECT ctid AS c, k FROM source; CREATE INDEX ON saved (c);
                    CREATE TABLE own AS SELECT format('(0,%s)', k)::tid AS c, k FROM source;
+                   CREATE INDEX ON own (greatest(c, '(0,2)')) WHERE ARRAY[ROW(k)] > ARRAY[ROW(1)]; REINDEX TABLE own;
+                   CREATE AGGREGATE latest(tid) (sfunc = tidlarger, stype = tid);
                    CREATE FUNCTION address(n int) RETURNS tid BEGIN ATOMIC SELECT ctid FROM source WHERE k = n; END""")
     for rows in "TABLE saved", "SELECT address(k) c, k FROM source", "SELECT ctid::text::tid c, k FROM source", "TABLE own":
         for sql in ORDERS.splitlines():

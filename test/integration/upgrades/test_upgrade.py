@@ -358,14 +358,19 @@ def remedies_work(old):
     with Cluster(1) as c:
         query(c.connect(1), """CREATE DOMAIN word AS text CONSTRAINT low CHECK (VALUE ~ '(?i:a)');
             CREATE TABLE t (id int PRIMARY KEY, w word, n int); INSERT INTO t VALUES (1, 'a', 0);
-            CREATE VIEW v AS SELECT ctid AS c FROM t; CREATE MATERIALIZED VIEW m AS SELECT ctid AS c FROM t""")
+            CREATE VIEW v WITH (security_barrier, security_invoker) AS SELECT ctid AS c, n FROM t WITH CHECK OPTION;
+            CREATE MATERIALIZED VIEW m AS SELECT ctid AS c FROM t; CREATE VIEW o AS SELECT ctid::tid AS c FROM t ORDER BY 1;
+            CREATE PROCEDURE p() BEGIN ATOMIC DELETE FROM t a USING t b WHERE a.ctid < b.ctid; END;
+            CREATE FUNCTION sound(x int) RETURNS int BEGIN ATOMIC UPDATE t SET n = x; SELECT n FROM t WHERE id = $1; END""")
         restart(c, 1, SHERDD)
         conn = c.connect_retry(1)
         expect(query(conn, "UPDATE t SET n = 1 RETURNING w") == [("a",)], "the update of another column")
         remedies = query(conn, "SELECT remedy FROM sherd_refused_definitions()")
-        expect(len(remedies) == 3, str(remedies))
+        expect(len(remedies) == 5, str(remedies))
         for remedy, in remedies:
-            query(conn, remedy.replace("...", "SELECT ctid AS c FROM t"))
+            query(conn, remedy.replace("p ...", "p() BEGIN ATOMIC END").replace("...", "SELECT ctid AS c, n FROM t"))
+        options = query(conn, "SELECT cardinality(reloptions) FROM pg_class WHERE relname = 'v'")
+        expect(options == [(3,)], f"the view has {options} options")
         expect(query(conn, "SELECT remedy FROM sherd_refused_definitions()") == [], "the remedies leave something")
         expect(query(conn, "SELECT id FROM t, v, m WHERE t.ctid = v.c AND v.c = m.c") == [(1,)], "the new views")
 
