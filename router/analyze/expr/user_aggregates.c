@@ -6,8 +6,8 @@
 #include "catalog/collation.h"
 #include "catalog/routine_uses.h"
 #include "collate.h"
-#include "sql/agg_steps.h"
 #include "row_address_order.h"
+#include "sql/agg_steps.h"
 
 static struct status *bind_state_type(const struct analyzer *z, const struct routine *r,
                                       type_oid *io_type)

@@ -1,11 +1,11 @@
 /* See sql_body.h. */
 #include "sql_body.h"
 
-#include "analyze/expr/row_address_order.h"
 #include "analyze/expr/collate.h"
 #include "analyze/expr/lost_domain.h"
 #include "analyze/expr/record.h"
 #include "analyze/expr/row_address.h"
+#include "analyze/expr/row_address_order.h"
 #include "catalog/definition.h"
 #include "catalog/derived/system_row_types.h"
 #include "inline.h"
