@@ -223,7 +223,7 @@ static struct status *check_target(const Sherd__V1__ObserveRequest *q,
     }
     const Sherd__V1__SessionView *s = reply->sessions[0];
     if (q->what == SHERD__V1__OBSERVE__OBSERVE_CANCEL &&
-        (strcmp(s->state, "active") != 0 || (q->query_us != 0 && q->query_us != s->query_us))) {
+        (strcmp(s->state, "active") != 0 || q->query_us != s->query_us)) {
         return status_new(NOT_FOUND,
                           "the statement of session %" PRIu32
                           " had already ended, so nothing was cancelled",

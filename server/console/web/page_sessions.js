@@ -65,7 +65,7 @@ export function openSessions(_viewer, params) {
 
   /** @param {Session} s */
   const actions = (s) => h('span', { class: 'actions' },
-    s.may_signal && (s.state === 'active' || s.state === 'hidden') && h('button', {
+    s.may_signal && s.state === 'active' && h('button', {
       key: `cancel ${s.pid}`, 'aria-label': `Cancel the statement of session ${s.pid}`, onclick: () => signal(s, false),
     }, 'Cancel'),
     s.may_signal && h('button', { key: `end ${s.pid}`, 'aria-label': `End session ${s.pid}`, onclick: () => signal(s, true) }, 'End'));

@@ -193,7 +193,9 @@ def late_cancel_before_execute(c, _):
         def cancel_late():
             try:
                 await_that(lambda: query(gate, f"SELECT 1 FROM pg_locks WHERE pid = {db.get_server_pid()} AND NOT granted"), "it waits")
-                root.call("signal", 404, terminate=0, **{key: earlier[key] for key in ("node", "pid", "connected_us", "query_us")})
+                target = {key: earlier[key] for key in ("node", "pid", "connected_us")}
+                for query_us in earlier["query_us"], 0:  # A viewer who may not see the statement is told 0.
+                    root.call("signal", 404, terminate=0, query_us=query_us, **target)
                 expect_text(session()["query"], sql)
             finally:
                 query(gate, "SELECT pg_advisory_unlock(1)")
