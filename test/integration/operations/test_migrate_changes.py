@@ -651,6 +651,45 @@ def stop_after_a_new_login(pg, cluster):
     m.run("abort")
 
 
+def stream_ends_after_a_new_login(pg, cluster):
+    """The command looks when the stream has lost its connection, but has stored no error yet. A lock keeps it in that state."""
+    m = source_with(pg, cluster, "ending", "CREATE TABLE t (id int PRIMARY KEY); CREATE ROLE ending LOGIN SUPERUSER")
+    Migration(pg, cluster, "ending", user="ending").run("start")
+    source, conn, subscription_lock, state_lock, table_lock = m.on_source(), *(m.in_cluster() for _ in range(4))
+    name = one(conn, "SELECT name FROM sherd_subscriptions")
+    senders = f"FROM pg_stat_activity WHERE application_name = '{name}'"
+
+    def await_waiter(holder):
+        pid = one(holder, "SELECT pg_backend_pid()")
+        await_that(lambda: query(conn, f"SELECT 1 FROM pg_stat_activity WHERE {pid} = ANY (pg_blocking_pids(pid))"), "a session waits")
+
+    def looks():
+        return one(conn, "SELECT coalesce(sum(calls), 0) FROM pg_stat_statements WHERE query LIKE 'SELECT coalesce(error,%'")
+
+    query(conn, "SET default_transaction_read_only = off")
+    query(conn, "CREATE EXTENSION pg_stat_statements")
+    each(source, "ALTER ROLE ending NOLOGIN", f"SELECT pg_terminate_backend(pid) {senders}")
+    await_that(lambda: one(conn, "SELECT error_code FROM sherd_subscriptions") == "28000", "the login fails")
+    query(subscription_lock, f"BEGIN; ALTER SUBSCRIPTION {name} ENABLE")
+    process = m.begin("verify")
+    await_waiter(subscription_lock)
+    query(state_lock, "BEGIN; SELECT FROM sherd_migrate.state FOR UPDATE")
+    query(subscription_lock, "ROLLBACK")
+    await_that(lambda: one(conn, "SELECT state FROM sherd_subscriptions") == "following", "the new login works")
+
+    query(table_lock, "BEGIN; LOCK t")
+    query(source, "INSERT INTO t VALUES (1)")
+    await_waiter(table_lock)
+    query(source, f"SELECT pg_terminate_backend(pid) {senders}")
+    await_that(lambda: not query(source, f"SELECT 1 {senders}"), "the sender ends")
+    before = looks()
+    query(state_lock, "ROLLBACK")
+    await_that(lambda: process.poll() is not None or looks() >= before + 3, "the command has judged the stream twice")
+    query(table_lock, "ROLLBACK")
+    expect_text(m.end(process), "not logged in", "tables are equal")
+    m.run("abort")
+
+
 def publications_of_the_user(pg, cluster):
     m = source_with(pg, cluster, "published", """CREATE TABLE t (id int PRIMARY KEY, a int, b int); INSERT INTO t VALUES (1, 1, 1);
         CREATE TABLE renamed (id int PRIMARY KEY REFERENCES t); CREATE TABLE indexed (id int NOT NULL UNIQUE);
@@ -1050,7 +1089,7 @@ def main():
             createrole_stays_limited, way_back_acts_as_owners, owner_lacks_a_built_in_function,
             way_back_keeps_the_chosen_role, new_tables_get_no_more_rights, superuser_runs_no_code_of_owners,
             member_runs_no_code_of_owners, code_arrives_during_a_comparison, cluster_runs_no_code_of_owners,
-            comparison_leaves_the_source_alone, interruptions, *migration_newer.CASES]
+            comparison_leaves_the_source_alone, interruptions, stream_ends_after_a_new_login, *migration_newer.CASES]
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--postgres", type=int, default=15)
     parser.add_argument("--long", action="store_true")
