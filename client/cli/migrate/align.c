@@ -7,6 +7,8 @@
  */
 #include "migrate.h"
 
+#include "cli.h"
+
 /* `kind` is as in GRANT, and `letter` as in acldefault(). Parents have a lower depth than their
  * partitions. */
 #define OBJECTS                                                                                    \
@@ -72,7 +74,8 @@ static const char properties_query[] =
     " LEFT JOIN pg_attrdef ON adrelid = r.oid AND adnum = attnum"
     " WHERE relkind IN ('r', 'p', 'v') AND attgenerated = '' AND attidentity = ''";
 
-/* Like the steps of pg_dump, one that exists is skipped. A partition may not be attached yet. */
+/* Like the steps of pg_dump, one that exists is skipped. A partition may not be attached yet.
+ * Enforced ones come first, because a partition cannot tighten a check that it has inherited. */
 static const char checks_query[] =
     "SELECT format('CHECK CONSTRAINT %s %s', name, conname), true, format('ALTER %s %s"
     " ADD CONSTRAINT %I %s', kind, name, conname, pg_get_constraintdef(c.oid))"
@@ -80,7 +83,8 @@ static const char checks_query[] =
     " relispartition AS is_partition FROM " RELATIONS
     " UNION ALL SELECT 'DOMAIN', t.oid::regtype::text, 0, t.oid, false FROM " OWN_TYPES ") o"
     " JOIN pg_constraint c ON conrelid = relation AND contypid = type"
-    " WHERE contype = 'c' AND (coninhcount = 0 OR is_partition) ORDER BY coninhcount, 1";
+    " WHERE contype = 'c' AND (coninhcount = 0 OR is_partition OR " IS_STRICTER_THAN_PARENTS ")"
+    " ORDER BY to_jsonb(c) ->> 'conenforced' DESC, coninhcount, 1";
 
 static struct status *add_steps(struct migration *m, const struct rows *r, struct steps *steps)
 {
@@ -114,4 +118,32 @@ struct status *align_properties(struct migration *m, struct steps *late, struct 
         TRY(add_steps(m, &r, steps));
     }
     return schema_run_early(m, steps, f);
+}
+
+/* A dump does not show all inherited constraints, so this asks the catalogs. */
+struct status *align_check_enforcement(struct migration *m)
+{
+    static const char constraints[] = "SELECT name, conname, conenforced FROM " RELATIONS
+                                      " JOIN pg_constraint ON conrelid = r.oid"
+                                      " WHERE contype = 'c' OR contype = 'f' AND conparentid = 0";
+    SCOPED_ARENA(a);
+    SCOPED_ROWS(theirs);
+    SCOPED_ROWS(r);
+    if (m->cluster.postgres_version == 0) {
+        return NULL;
+    }
+    TRY(sql_rows(&m->cluster, &theirs, "SELECT json_agg(c) FROM (%s) c", constraints));
+    TRY(sql_rows(&m->source, &r,
+                 "SELECT string_agg(format('%%I on %%s', conname, name), ', ' ORDER BY name,"
+                 " conname), string_agg(DISTINCT ' --recopy ' || quote_literal(name), '')"
+                 " FROM (%s) s JOIN json_to_recordset(%s) AS c (name text, conname name,"
+                 " conenforced bool) USING (name, conname) WHERE s.conenforced <> c.conenforced",
+                 constraints, sql_literal(a, rows_text(&theirs, 0, 0))));
+    if (rows_text(&r, 0, 0) == NULL) {
+        return NULL;
+    }
+    struct status *st = status_hint(
+        status_new(INVALID, "only one of the servers enforces %s", rows_text(&r, 0, 0)),
+        "Run \"sherd migrate start%s\", or accept this with --partial.", rows_text(&r, 0, 1));
+    return m->is_partial ? say_as_warning(st) : st;
 }

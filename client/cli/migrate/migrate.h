@@ -91,6 +91,12 @@ struct migration {
     "n.nspname !~ '^pg_' AND n.nspname NOT IN ('information_schema', 'sherd_migrate')"
 #define COLUMNS                                                                                    \
     RELATIONS " JOIN pg_attribute a ON a.attrelid = r.oid AND attnum > 0 AND NOT attisdropped"
+/* Whether the check c is enforced, although no parent's is. Only PostgreSQL 18 can inherit such a one. */
+#define IS_STRICTER_THAN_PARENTS                                                                   \
+    "(to_jsonb(c) ->> 'conenforced' = 'true' AND c.coninhcount > 0 AND NOT EXISTS (SELECT"         \
+    " FROM pg_inherits JOIN pg_constraint p ON p.conrelid = inhparent WHERE inhrelid = c.conrelid" \
+    " AND p.conname = c.conname AND NOT p.connoinherit"                                            \
+    " AND to_jsonb(p) ->> 'conenforced' = 'true'))"
 #define COLUMN_NAME "'column ' || name || '.' || quote_ident(attname)"
 /* The application's routines, as p, its types, as t, its collations and its text search objects. */
 #define ROUTINES                                                                                   \
@@ -429,6 +435,8 @@ struct status *carry_changes(struct migration *m) STATUS_MUST_CHECK;
  * `late`, it aligns only what pg_dump's script relies on. */
 struct status *align_properties(struct migration *m, struct steps *late,
                                 struct findings *f) STATUS_MUST_CHECK;
+/* Names the constraints that only one server enforces, in an error or with --partial in a warning. */
+struct status *align_check_enforcement(struct migration *m) STATUS_MUST_CHECK;
 
 /* ---- not_null.c: these do nothing unless both servers speak as PostgreSQL 18 ---- */
 

@@ -128,6 +128,23 @@ static const struct rule rules[] = {
      " (SELECT attrelid, attnum, attname FROM pg_attribute WHERE attrelid = inhparent)",
      "These constraints NOT NULL are NOT VALID, although that of a parent is valid.",
      "Run these statements on the source."},
+    /* ADD COLUMN with NOT NULL NO INHERIT leaves the children so. */
+    {SEVERITY_LEFT_OUT,
+     "SELECT format('ALTER TABLE ONLY %s ADD NOT NULL %I%s;', name, attname,"
+     " CASE relkind WHEN 'r' THEN ' NO INHERIT' END) FROM " COLUMNS
+     " WHERE relkind IN ('r', 'p') AND current_setting('server_version_num')::int >= 180000"
+     " AND attnotnull AND (r.oid, attnum) NOT IN (SELECT conrelid, conkey[1] FROM pg_constraint"
+     " WHERE contype = 'n' AND conrelid <> 0)",
+     "These columns refuse NULL without a constraint, so pg_dump omits their NOT NULL.",
+     "Run these statements on the source."},
+    {SEVERITY_LEFT_OUT,
+     "SELECT format('ALTER TABLE %s %s CONSTRAINT %I%s;', name, CASE WHEN relispartition"
+     " THEN 'VALIDATE' ELSE 'ADD' END, conname, CASE WHEN NOT relispartition"
+     " THEN ' ' || pg_get_constraintdef(c.oid) END) FROM " RELATIONS
+     " JOIN pg_constraint c ON conrelid = r.oid WHERE contype = 'c' AND NOT conislocal"
+     " AND NOT (relispartition AND convalidated) AND " IS_STRICTER_THAN_PARENTS,
+     "These checks are enforced, but pg_dump writes only those of the parents, which are not.",
+     "Run these statements on the source."},
     {SEVERITY_BLOCKS,
      "SELECT name FROM " RELATIONS " WHERE " IS_STREAMED " AND NOT EXISTS (SELECT FROM pg_attribute"
      " WHERE attrelid = r.oid AND attnum > 0 AND NOT attisdropped AND attgenerated = '')",

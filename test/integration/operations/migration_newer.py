@@ -1,4 +1,5 @@
 """Cases of test_migrate_changes.py: the constraints and columns of PostgreSQL 18."""
+import re
 
 from cluster import Cluster, query
 from migration import Migration, source_with
@@ -98,6 +99,33 @@ def virtual_columns(pg: Postgres, cluster: Cluster) -> None:
     expect("alike" not in said, said)
 
 
+def children_are_stricter(pg: Postgres, cluster: Cluster) -> None:
+    """A child enforces what its parent does not. pg_dump omits some of that."""
+    if pg.major < 18:
+        return
+    m = source_with(pg, cluster, "stricter", """CREATE TABLE a (id int PRIMARY KEY, x int); CREATE TABLE u (x int PRIMARY KEY);
+        CREATE TABLE b (PRIMARY KEY (id)) INHERITS (a); CREATE TABLE c (PRIMARY KEY (id)) INHERITS (a, u);
+        CREATE TABLE p (id int PRIMARY KEY, x int) PARTITION BY LIST (id); CREATE TABLE p1 PARTITION OF p DEFAULT;
+        ALTER TABLE p1 ADD CONSTRAINT k CHECK (x > 0) NOT VALID; ALTER TABLE p ADD CONSTRAINT k CHECK (x > 0) NOT ENFORCED;
+        ALTER TABLE u ADD CONSTRAINT k CHECK (x > 0); ALTER TABLE a ADD CONSTRAINT k CHECK (x > 0) NOT ENFORCED;
+        ALTER TABLE u DROP CONSTRAINT k; ALTER TABLE a ADD n int NOT NULL NO INHERIT""")
+    said = m.run("start", code=1)
+    expect_text(said, "public.p1 VALIDATE CONSTRAINT k;", "public.c ADD CONSTRAINT k CHECK")
+    query(m.on_source(), " ".join(re.findall(r"ALTER TABLE .*?;", said)))
+    expect_carried(m)
+    query(m.on_source(), """ALTER TABLE p1 ADD CONSTRAINT l CHECK (x < 9); ALTER TABLE p ADD CONSTRAINT l CHECK (x < 9) NOT ENFORCED;
+        ALTER TABLE b ADD CONSTRAINT l CHECK (x < 9); ALTER TABLE a ADD CONSTRAINT l CHECK (x < 9) NOT ENFORCED""")
+    expect_carried(m)
+    required = """SELECT relname, attname FROM pg_attribute JOIN pg_class r ON r.oid = attrelid
+        WHERE relnamespace = 'public'::regnamespace AND relkind = 'r' AND attnum > 0 AND attnotnull ORDER BY 1, 2"""
+    same(query(m.on_source(), required), query(m.in_cluster(), required))
+    query(m.on_source(), """ALTER TABLE a DROP CONSTRAINT l; ALTER TABLE b DROP CONSTRAINT l;
+        ALTER TABLE a ADD CONSTRAINT l CHECK (x < 9) NOT ENFORCED""")
+    expect_text(m.run("start", code=1), "only one of the servers enforces l on public.b", "--recopy 'public.b'")
+    expect_carried(m, "--recopy", "public.b")
+    m.run("abort")
+
+
 def deploy(m: Migration, sql: str) -> None:
     for conn in m.on_source(), m.in_cluster():
         query(conn, "SET default_transaction_read_only = off")
@@ -188,5 +216,5 @@ def remedies_for_generated_columns(pg: Postgres, cluster: Cluster) -> None:
     expect_text(m.run("abort"), "outdated copy")
 
 
-CASES = [constraints_of_18, virtual_columns, identity_is_lost, identities_of_18, way_back_and_constraints,
-         remedies_for_generated_columns]
+CASES = [constraints_of_18, virtual_columns, children_are_stricter, identity_is_lost, identities_of_18,
+         way_back_and_constraints, remedies_for_generated_columns]
