@@ -418,6 +418,29 @@ struct status *schema_run_late(struct migration *m)
     return NULL;
 }
 
+/* A child that pg_dump's script creates has the inherited columns first. On the source, one that its
+ * parent has got later comes last. */
+static struct status *find_reordered(struct migration *m, struct findings *f)
+{
+    static const char orders[] =
+        "SELECT name AS key, string_agg(quote_ident(attname), ', ' ORDER BY attnum) AS value"
+        " FROM " COLUMNS " WHERE relkind = 'r' AND NOT relispartition"
+        " AND r.oid IN (SELECT inhrelid FROM pg_inherits) GROUP BY name";
+    const char *description;
+    SCOPED_ROWS(r);
+    TRY(describe(&m->cluster, orders, &description));
+    TRY(sql_rows(&m->source, &r,
+                 "SELECT format('%%s (%%s)', key, theirs.value) FROM (%s) ours"
+                 " JOIN json_each_text(%s) theirs USING (key) WHERE ours.value <> theirs.value"
+                 " ORDER BY 1",
+                 orders, sql_literal(m->a, description)));
+    findings_add(f, SEVERITY_LEFT_OUT,
+                 "These child tables get their columns in another order, as from any dump.", &r,
+                 "Name the columns in each INSERT, COPY and SELECT on them, and use --partial. Or "
+                 "create them anew on the source.");
+    return NULL;
+}
+
 struct status *schema_find_missing(struct migration *m, struct findings *f)
 {
     SCOPED_ROWS(missing);
@@ -427,7 +450,7 @@ struct status *schema_find_missing(struct migration *m, struct findings *f)
                  "Every table must move. Change or drop what sherd refuses. If an extension "
                  "has moved to another schema, move it in the cluster too. "
                  "The tables that its script creates must still have their names and columns.");
-    return NULL;
+    return missing.count == 0 ? find_reordered(m, f) : NULL;
 }
 
 /* The subscription is the cluster's fence, so it is committed with the tables. Creating it also

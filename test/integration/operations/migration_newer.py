@@ -126,6 +126,18 @@ def children_are_stricter(pg: Postgres, cluster: Cluster) -> None:
     m.run("abort")
 
 
+def order_of_inherited_columns(pg: Postgres, cluster: Cluster) -> None:
+    m = source_with(pg, cluster, "reordered", """CREATE TABLE a (id int PRIMARY KEY);
+        CREATE TABLE b (own int, PRIMARY KEY (id)) INHERITS (a); INSERT INTO b VALUES (1, 2)""")
+    m.run("start")
+    query(m.on_source(), "ALTER TABLE a ADD late int DEFAULT 3")
+    m.run("start")
+    same([(1, 2, 3)], query(m.in_cluster(), "TABLE b"))
+    expect_text(m.run("start", "--recopy", "public.b", code=1), "another order", "public.b (id, late, own)")
+    m.run("start", "--recopy", "public.b", "--partial")
+    m.run("abort")
+
+
 def deploy(m: Migration, sql: str) -> None:
     for conn in m.on_source(), m.in_cluster():
         query(conn, "SET default_transaction_read_only = off")
@@ -217,4 +229,4 @@ def remedies_for_generated_columns(pg: Postgres, cluster: Cluster) -> None:
 
 
 CASES = [constraints_of_18, virtual_columns, children_are_stricter, identity_is_lost, identities_of_18,
-         way_back_and_constraints, remedies_for_generated_columns]
+         way_back_and_constraints, remedies_for_generated_columns, order_of_inherited_columns]
