@@ -120,30 +120,38 @@ struct status *align_properties(struct migration *m, struct steps *late, struct 
     return schema_run_early(m, steps, f);
 }
 
-/* A dump does not show all inherited constraints, so this asks the catalogs. */
+/* A dump does not show all inherited constraints, and a step is skipped if a partition has got its
+ * parent's foreign key under the step's name. So this asks the catalogs. */
 struct status *align_check_enforcement(struct migration *m)
 {
-    static const char constraints[] = "SELECT name, conname, conenforced FROM " RELATIONS
-                                      " JOIN pg_constraint ON conrelid = r.oid"
-                                      " WHERE contype = 'c' OR contype = 'f' AND conparentid = 0";
+    static const char constraints[] =
+        "SELECT name, conname, to_jsonb(c) ->> 'conenforced' AS enforced, conparentid <> 0"
+        " AS is_copy, CASE contype WHEN 'f' THEN pg_get_constraintdef(c.oid) END AS definition"
+        " FROM " RELATIONS " JOIN pg_constraint c ON conrelid = r.oid WHERE contype IN ('c', 'f')";
     SCOPED_ARENA(a);
     SCOPED_ROWS(theirs);
     SCOPED_ROWS(r);
-    if (m->cluster.postgres_version == 0) {
-        return NULL;
-    }
     TRY(sql_rows(&m->cluster, &theirs, "SELECT json_agg(c) FROM (%s) c", constraints));
-    TRY(sql_rows(&m->source, &r,
-                 "SELECT string_agg(format('%%I on %%s', conname, name), ', ' ORDER BY name,"
-                 " conname), string_agg(DISTINCT ' --recopy ' || quote_literal(name), '')"
-                 " FROM (%s) s JOIN json_to_recordset(%s) AS c (name text, conname name,"
-                 " conenforced bool) USING (name, conname) WHERE s.conenforced <> c.conenforced",
-                 constraints, sql_literal(a, rows_text(&theirs, 0, 0))));
+    TRY(sql_rows(
+        &m->source, &r,
+        "SELECT string_agg(format('%%I on %%s', conname, name), ', ' ORDER BY name, conname),"
+        " string_agg(DISTINCT ' --recopy ' || quote_literal(name), '') FILTER (WHERE NOT"
+        " c.is_copy), bool_or(c.is_copy) FROM (%s) s JOIN json_to_recordset(%s) AS c (name text,"
+        " conname name, enforced text, is_copy bool, definition text) USING (name, conname)"
+        " WHERE NOT s.is_copy AND (s.enforced <> c.enforced OR c.is_copy"
+        " AND s.definition IS DISTINCT FROM c.definition)",
+        constraints, sql_literal(a, rows_text(&theirs, 0, 0))));
     if (rows_text(&r, 0, 0) == NULL) {
         return NULL;
     }
+    const char *options = rows_text(&r, 0, 1);
     struct status *st = status_hint(
-        status_new(INVALID, "only one of the servers enforces %s", rows_text(&r, 0, 0)),
-        "Run \"sherd migrate start%s\", or accept this with --partial.", rows_text(&r, 0, 1));
+        status_new(INVALID, "the servers would not enforce these constraints alike: %s",
+                   rows_text(&r, 0, 0)),
+        "%sRun \"sherd migrate start%s\", or accept this with --partial.",
+        rows_true(&r, 0, 2) ? "On the source, rename each constraint of a partition that has the "
+                              "name of a parent's foreign key. "
+                            : "",
+        options != NULL ? options : "");
     return m->is_partial ? say_as_warning(st) : st;
 }

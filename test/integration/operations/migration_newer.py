@@ -121,7 +121,7 @@ def children_are_stricter(pg: Postgres, cluster: Cluster) -> None:
     same(query(m.on_source(), required), query(m.in_cluster(), required))
     query(m.on_source(), """ALTER TABLE a DROP CONSTRAINT l; ALTER TABLE b DROP CONSTRAINT l;
         ALTER TABLE a ADD CONSTRAINT l CHECK (x < 9) NOT ENFORCED""")
-    expect_text(m.run("start", code=1), "only one of the servers enforces l on public.b", "--recopy 'public.b'")
+    expect_text(m.run("start", code=1), "constraints alike: l on public.b", "--recopy 'public.b'")
     expect_carried(m, "--recopy", "public.b")
     m.run("abort")
 
@@ -135,6 +135,18 @@ def order_of_inherited_columns(pg: Postgres, cluster: Cluster) -> None:
     same([(1, 2, 3)], query(m.in_cluster(), "TABLE b"))
     expect_text(m.run("start", "--recopy", "public.b", code=1), "another order", "public.b (id, late, own)")
     m.run("start", "--recopy", "public.b", "--partial")
+    m.run("abort")
+
+
+def foreign_keys_of_one_name(pg: Postgres, cluster: Cluster) -> None:
+    m = source_with(pg, cluster, "namesakes", """CREATE TABLE r (id int PRIMARY KEY);
+        CREATE TABLE p (id int PRIMARY KEY, x int) PARTITION BY LIST (id); CREATE TABLE p1 PARTITION OF p DEFAULT""")
+    m.run("start")
+    query(m.on_source(), """ALTER TABLE p1 ADD CONSTRAINT f FOREIGN KEY (x) REFERENCES r;
+        ALTER TABLE p ADD CONSTRAINT f FOREIGN KEY (id) REFERENCES r""")
+    expect_text(m.run("start", code=1), "constraints alike: f on public.p1", "rename")
+    query(m.on_source(), "ALTER TABLE p1 RENAME CONSTRAINT f TO own")
+    expect_carried(m)
     m.run("abort")
 
 
@@ -229,4 +241,4 @@ def remedies_for_generated_columns(pg: Postgres, cluster: Cluster) -> None:
 
 
 CASES = [constraints_of_18, virtual_columns, children_are_stricter, identity_is_lost, identities_of_18,
-         way_back_and_constraints, remedies_for_generated_columns, order_of_inherited_columns]
+         way_back_and_constraints, remedies_for_generated_columns, order_of_inherited_columns, foreign_keys_of_one_name]
