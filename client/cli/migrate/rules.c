@@ -128,10 +128,10 @@ static const struct rule rules[] = {
      " (SELECT attrelid, attnum, attname FROM pg_attribute WHERE attrelid = inhparent)",
      "These constraints NOT NULL are NOT VALID, although that of a parent is valid.",
      "Run these statements on the source."},
-    /* ADD COLUMN with NOT NULL NO INHERIT leaves the children so. */
+    /* ADD COLUMN with NOT NULL NO INHERIT, and SET EXPRESSION, can leave a child so. */
     {SEVERITY_LEFT_OUT,
-     "SELECT format('ALTER TABLE ONLY %s ADD NOT NULL %I%s;', name, attname,"
-     " CASE relkind WHEN 'r' THEN ' NO INHERIT' END) FROM " COLUMNS
+     "SELECT format('ALTER TABLE %s ADD NOT NULL %I%s;', name, attname,"
+     " CASE WHEN relkind = 'r' AND relhassubclass THEN ' NO INHERIT' END) FROM " COLUMNS
      " WHERE relkind IN ('r', 'p') AND current_setting('server_version_num')::int >= 180000"
      " AND attnotnull AND (r.oid, attnum) NOT IN (SELECT conrelid, conkey[1] FROM pg_constraint"
      " WHERE contype = 'n' AND conrelid <> 0)",
