@@ -518,14 +518,14 @@ static struct status *spool(struct run *r, struct op **io_in)
     return tape_flush(r->f, tape);
 }
 
-/* Sub-selects of DO UPDATE must not see what earlier batches have written. Nor must a lazy WITH query,
- * so it is read first. */
+/* Nothing may see what earlier batches have written. The input can be read first, but the sub-selects
+ * of DO UPDATE cannot. */
 static bool may_go_in_batches(const struct run *r, const struct plan_write *pw)
 {
     if (reads_own_table(r, pw)) {
         return r->plan->q->nsubplans == 0 && temp_owner() != NULL;
     }
-    return !r->closes_ctes || (!write_has_subselect(pw) && temp_owner() != NULL);
+    return !r->closes_ctes || temp_owner() != NULL;
 }
 
 static struct status *insert_all(struct pipeline *p, struct op **io_in, bool may_send)
@@ -549,7 +549,7 @@ static struct status *insert_all(struct pipeline *p, struct op **io_in, bool may
         batch_list_add(r->arena, &first, b);
     }
     TRY(may_borrow ? NULL : spool(r, io_in));
-    if (r->closes_ctes) {
+    if (r->closes_ctes && !write_has_subselect(p->pw)) {
         close_ctes(r);
     }
     struct sorter *written = sorter_create(NULL);

@@ -36,11 +36,13 @@ def beyond_memory():
         gives(conn, "SELECT count(*), min(id), max(k) FROM t WHERE pad = 'xy'", [(N, 1, N)])
         gives(conn, "DELETE FROM p", 1)
         gives(conn, "SELECT count(*), (SELECT max(k) FROM t) FROM t", [(0, None)])
-        run(conn, "CREATE TABLE up (id int PRIMARY KEY, v text, pad text); CREATE SEQUENCE s")
+        run(conn, "CREATE TABLE up (id int PRIMARY KEY, v text, pad text); CREATE SEQUENCE s; CREATE TABLE one AS SELECT 1 n")
         many = f"FROM generate_series(1, {N}) g"
         for w, rest in (("gen_random_uuid() v", f"g, (TABLE w), repeat('x', 1500) {many} ON CONFLICT (id) DO UPDATE SET v = (TABLE w)"),
-                        (f"g, nextval('s') v {many}", f"g, v, repeat('x', 1500) FROM w LIMIT {N} ON CONFLICT (id) DO UPDATE SET v = ''")):
-            gives(conn, f"WITH w AS (SELECT {w}) INSERT INTO up SELECT {rest}", N)
+                        (f"g, nextval('s') v {many}", f"g, v, repeat('x', 1500) FROM w LIMIT {N} ON CONFLICT (id) DO UPDATE SET v = ''"),
+                        (f"g, nextval('s') v {many}", f"g, v, repeat('x', 1500) FROM w LIMIT {N} ON CONFLICT (id) DO UPDATE SET v = (SELECT 'a')"),
+                        (f"g {many}, one FOR SHARE OF one", f"g, '', repeat('x', 1500) FROM w LIMIT {N} ON CONFLICT (id) DO UPDATE SET v = (SELECT min(g) FROM w)")):
+            gives(conn, f"WITH w AS MATERIALIZED (SELECT {w}) INSERT INTO up SELECT {rest}", N)
         nothing_is_left(s)
 
 
