@@ -21,6 +21,7 @@
 #include "simplify.h"
 #include "subselects/source_order.h"
 
+#include "analyze/analyze.h"
 #include "analyze/rel_facts.h"
 #include "analyze/rights.h"
 #include "sql/join.h"
@@ -332,6 +333,19 @@ static bool may_be_indexed(const struct query *q, const struct expr *e)
     return may;
 }
 
+/* Whether a correlated sub-select with side effects may become a join. PostgreSQL makes one of an EXISTS
+ * without a WITH clause. So may an IN be whose effects are all in the statement's WITH queries. An anti
+ * join hashes its left side first, which an endless recursion does not allow. */
+static bool is_pulled_up(const struct query *q, const struct subplan *sp, bool negate)
+{
+    bool is = sp->kind == SUBPLAN_EXISTS ? !negate || q->nworks == 0
+                                         : sp->kind == SUBPLAN_ANY && !negate && !sp->may_differ;
+    for (int i = 0; i < q->nctes && is; i++) {
+        is = q->ctes[i]->scope->outer != sp->outer;
+    }
+    return is;
+}
+
 /* A term of WHERE over `left` as a join; NULL when it stays a term. is_alone: there is no other. */
 static struct rel *semi_join(struct planner *p, struct rel *left, struct expr *cond, bool is_alone)
 {
@@ -342,9 +356,12 @@ static struct rel *semi_join(struct planner *p, struct rel *left, struct expr *c
     }
     struct subplan *sp = p->q->subplans[e->index];
     for (int i = 0; i < e->nargs; i++) {
-        if (expr_is_volatile(e->args[i])) {
+        if (expr_has_effects(p->q, e->args[i]) || expr_locks_rows(p->q, e->args[i])) {
             return NULL;
         }
+    }
+    if (sp->nouter > 0 && rel_is_lazy(p->q, sp->rel, NULL) && !is_pulled_up(p->q, sp, negate)) {
+        return NULL; /* A join would compute rows that no outer row asks for. */
     }
     bool is_per_row = false;
     for (int i = sp->nlhs; i < e->nargs; i++) {

@@ -150,11 +150,13 @@ static void join_terms(struct planner *p, struct rel *r, struct pnode *j, struct
     j->rows = estimate_rel(p, r);
 }
 
-/* Whether the left side is a point lookup, without whose rows a lazy sub-select must not run. */
-static bool waits_for_point(const struct planner *p, const struct rel *r, const struct pnode *left)
+/* Whether a lazy sub-select must not run unless the left side has rows. PostgreSQL may begin a semi join
+ * with either side, so that waits only for a point lookup. */
+static bool waits_for_left(const struct planner *p, const struct rel *r, const struct pnode *left)
 {
     left = left->kind == P_FILTER ? left->left : left;
-    return !join_gives_pairs(r->join) && left->kind == P_SCAN && left->scan->is_point &&
+    bool is_point = left->kind == P_SCAN && left->scan->is_point;
+    return (r->join == JOIN_ANTI ? p->q->nworks == 0 || is_point : r->join == JOIN_SEMI && is_point) &&
            rel_is_lazy(p->q, r->right, NULL);
 }
 
@@ -163,7 +165,7 @@ struct status *physical_hash_join(struct planner *p, struct rel *r, struct pnode
 {
     struct pnode *j = *out = pnode_new(p, P_JOIN, NULL);
     join_terms(p, r, j, left, right);
-    j->keeps_left = r->is_paired || waits_for_point(p, r, left) ||
+    j->keeps_left = r->is_paired || waits_for_left(p, r, left) ||
                     (j->nkeys > 0 && estimate_of(p, r)->keeps_left);
     return p->st;
 }
