@@ -128,6 +128,7 @@ struct rel {
     int *col_vars; /* by ordinal; -1 = dropped. One more follows: see version_var() */
     enum lock_mode lock;
     enum lock_wait lock_wait;
+    bool is_locked_late; /* TABLE: plan/subselects/late_locks.h */
     bool is_claimed; /* A LOCK above it claims its rows, and leaving one out adds no result. */
     struct row_lock *row_locks; /* LOCK: the planner's (plan/row_locks.h) */
     bool has_table_columns;     /* LOCK: what is above it uses only plain columns of one table */
@@ -301,6 +302,7 @@ struct query {
     struct authority by;   /* of its struct plan_env, and so is the next */
     bool refuses_policies;
     bool has_locks;
+    bool has_late_locks; /* plan/subselects/late_locks.h */
     bool has_stored_ctid;     /* A definition in it reads ctid, which is a plain tid there. */
     bool orders_tids;         /* It sorts values of the type tid, or compares them by their order. */
     bool names_snapshot;      /* it calls pg_current_snapshot(), which must be of the present */

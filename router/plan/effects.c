@@ -3,6 +3,8 @@
 
 #include "analyze/rights.h"
 #include "analyze/view.h"
+#include "catalog/inherit.h"
+#include "subselects/late_locks.h"
 #include "triggers.h"
 
 enum { LIST_SEQUENCES_MAX = 8 };
@@ -130,7 +132,7 @@ static void visit_sets(int n, const struct set_item *sets, expr_visitor fn, void
     }
 }
 
-static void visit_statement(const struct dml *d, expr_visitor fn, void *ctx)
+void write_exprs(const struct dml *d, expr_visitor fn, void *ctx)
 {
     fn(ctx, d->conflict_where);
     visit_sets(d->nsets, d->sets, fn, ctx);
@@ -192,7 +194,7 @@ static void see_write(struct effects *found, const struct dml *d)
     see_rel(found, d->block.rel, false);
     struct list_walk w = list_begin(found, false);
     w.branches = d->tag != PLAN_UPDATE;
-    visit_statement(d, see_expr, &w);
+    write_exprs(d, see_expr, &w);
 }
 
 static const struct rel *rel_of_cte(const struct cte *c)
@@ -225,6 +227,11 @@ void effects_of_query(struct plan *p)
 {
     const struct query *q = p->q;
     struct effects found = effects_so_far(p);
+    found.late_joins = late_locks_mark(p->q);
+    if (q->has_late_locks) { /* The write and the read count as two calls that see each other. */
+        found.ncalls += 2;
+        found.has_unknown = true;
+    }
     if (q->dml != NULL) {
         see_write(&found, q->dml);
     } else {
@@ -306,7 +313,7 @@ static void note_stateful(void *found, const struct expr *e)
 bool write_is_stateful(const struct plan_write *w)
 {
     bool is = false;
-    visit_statement(w->dml, note_stateful, &is);
+    write_exprs(w->dml, note_stateful, &is);
     visit_table(&w->t, note_stateful, &is);
     return is;
 }
@@ -319,8 +326,19 @@ static void note_subselect(void *found, const struct expr *e)
 bool write_has_subselect(const struct plan_write *w)
 {
     bool has = false;
-    visit_statement(w->dml, note_subselect, &has);
+    write_exprs(w->dml, note_subselect, &has);
     return has;
+}
+
+static bool may_include(const Sherd__V1__TableDesc *x, const Sherd__V1__TableDesc *y)
+{
+    return family_of(x) != NULL ? y->n_inherits > 0 || family_of(y) != NULL
+                                : x->partition_key != NULL && y->parent_id != 0;
+}
+
+bool is_kin(const Sherd__V1__TableDesc *x, const Sherd__V1__TableDesc *y)
+{
+    return x->id == y->id || may_include(x, y) || may_include(y, x);
 }
 
 /* ---- what runs only when it is needed ---- */
@@ -418,8 +436,8 @@ static bool leaves_lazy_rows(const struct query *q, const struct pnode *n, enum 
 bool ctes_are_lazy(const struct plan *p)
 {
     const struct query *q = p->q;
-    if (q->nctes == 0) {
-        return false;
+    if (q->nctes == 0 || q->has_late_locks) {
+        return q->has_late_locks;
     }
     bool are = leaves_lazy_rows(q, p->write != NULL ? p->write->input : p->root, READS_ALL);
     for (int i = 0; i < p->nparts && !are; i++) {

@@ -31,6 +31,7 @@ struct effects {
     bool reads_sequence;
     struct draws sequences, random;
     bool has_stable_routine; /* Unlike an IMMUTABLE one, its result may depend on other calls. */
+    const struct late_join *late_joins; /* subselects/late_locks.h */
 };
 
 /* Sets p->effects from the query, which the planner has not rewritten yet. */
@@ -48,6 +49,10 @@ bool effects_last(const struct effects *e);
 bool expr_is_stateful(const struct expr *e);
 /* The same for what the row pipeline computes, apart from triggers. */
 bool write_is_stateful(const struct plan_write *w);
+/* Calls fn for each expression of the statement that the row pipeline computes. Some are NULL. */
+void write_exprs(const struct dml *d, void (*fn)(void *ctx, const struct expr *e), void *ctx);
+/* Whether a row may belong to both tables. */
+bool is_kin(const Sherd__V1__TableDesc *x, const Sherd__V1__TableDesc *y);
 /* Whether the row pipeline has a sub-select, as in DO UPDATE or RETURNING. */
 bool write_has_subselect(const struct plan_write *w);
 /* Whether a sub-select is *lazy*: it leaves a trace or locks rows, so it must not run unless a row needs
@@ -56,7 +61,7 @@ bool write_has_subselect(const struct plan_write *w);
 bool rel_is_lazy(const struct query *q, const struct rel *r, const struct rel *scanned);
 bool expr_has_lazy_subselect(const struct query *q, const struct expr *e);
 /* Whether a materialized WITH query is lazy in that sense, and a reader such as LIMIT or EXISTS may leave
- * rows of it unread. */
+ * rows of it unread; or whether the statement has late locks (subselects/late_locks.h). */
 bool ctes_are_lazy(const struct plan *p);
 
 #endif

@@ -55,6 +55,7 @@ static void take_over(struct planner *p, struct rel *lock, struct rel *table,
                            .table = table->table,
                            .mode = table->lock,
                            .wait = table->lock_wait,
+                           .is_late = table->is_locked_late,
                            .is_nullable =
                                table->lock_wait == LOCK_SKIP &&
                                (lock->is_nullable || rel_is_nullable(p->q, table, above))};
@@ -228,7 +229,7 @@ static struct rel *lone_scan(const struct rel *lock, struct rel *r)
 /* A scan that skips locked rows records no span, which a nullable table needs. */
 static bool scan_can_lock(struct planner *p, const struct rel *lock, const struct rel *scan)
 {
-    if (scan == NULL || lock->row_locks->is_nullable) {
+    if (scan == NULL || lock->row_locks->is_nullable || lock->row_locks->is_late) {
         return false;
     }
     const struct access_request q = {
@@ -321,9 +322,9 @@ static bool is_in_primary_key(const struct rel *table, int var)
 static bool lock_in_lookup(const struct row_lock *l, struct pnode *in)
 {
     const struct pnode *join = below_projections(in);
-    if (l->is_nullable || l->next != NULL || l->tree != NULL || l->claim_test != NULL ||
-        join->kind != P_LOOKUP || join->join != JOIN_INNER || join->filter != NULL ||
-        join->right->kind != P_SCAN) {
+    if (l->is_nullable || l->is_late || l->next != NULL || l->tree != NULL ||
+        l->claim_test != NULL || join->kind != P_LOOKUP || join->join != JOIN_INNER ||
+        join->filter != NULL || join->right->kind != P_SCAN) {
         return false;
     }
     const struct pnode *inner = join->right;

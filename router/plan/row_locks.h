@@ -19,7 +19,7 @@
 /* How to lock the rows of one table that a batch stands for. */
 struct row_lock {
     struct row_lock *next;
-    struct rel *rel; /* only for the planner; NULL in a MERGE */
+    struct rel *rel; /* NULL in a MERGE */
     const Sherd__V1__TableDesc *table;
     const struct partition_tree *tree; /* NULL unless the table has partitions or heirs */
     enum lock_mode
@@ -30,6 +30,7 @@ struct row_lock {
     struct expr *claim_test; /* of the first table: claims_copy_tests(), over the batch; or NULL */
     bool
         is_nullable; /* An outer join returns NULLs for a missing row, so the scan is an ordinary one. */
+    bool is_late; /* It omits the rows that the statement has changed (subselects/late_locks.h). */
     bool rechecks;
     bool is_ordered; /* the locks must be waited for in the order of the rows */
 };

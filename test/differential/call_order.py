@@ -19,6 +19,7 @@ CREATE FUNCTION note(tag int) RETURNS int LANGUAGE plpgsql AS
     $$BEGIN RETURN length(set_config('app.log', current_setting('app.log') || ' ' || tag, false)); END$$;
 CREATE FUNCTION notes(tag int, n int) RETURNS SETOF int LANGUAGE plpgsql AS
     $$DECLARE v int := note(tag); BEGIN FOR i IN 1..coalesce(n % 4, 0) LOOP RETURN NEXT v * 4 + i; END LOOP; END$$;
+CREATE TABLE locked (k int PRIMARY KEY, v int);
 CREATE TABLE sink (a int, d int DEFAULT note(0), b int, c int)"""
 
 
@@ -55,6 +56,29 @@ class Maker:
         outer = "unnest(ARRAY[1, 1, 2]) o (x)"
         return self.pick(f"SELECT ARRAY(SELECT {value} + o.x FROM t i) FROM {outer}",
                          f"SELECT * FROM {outer}, LATERAL (SELECT {value} + o.x FROM t i OFFSET 0) q")
+
+    def joinable(self):
+        """A condition with a volatile sub-select that could be taken for a join, but is none in PostgreSQL."""
+        rows, some = f"SELECT g, note({next(self.tags)}) v FROM generate_series(0, 4) g", self.pick("true", "x + 0 > 0", "x + 0 < 0")
+        return "SELECT x FROM t WHERE " + self.pick(
+            f"{some} AND {self.pick('', 'NOT')} EXISTS (WITH w AS ({rows}) SELECT FROM w WHERE g >= x)",
+            f"{some} AND x {self.pick('NOT IN', '> ALL')} (WITH w AS ({rows}) SELECT g FROM w WHERE g >= x)",
+            f"x + 0 < 0 AND NOT EXISTS (SELECT FROM ({rows}) q WHERE g = x AND v > 0)")
+
+    def locking(self):
+        """A locking read before, within or after a write of the same statement."""
+        some = lambda: self.pick("true", "k = 1", "k = 2", "k > 1", "k < 3")
+        read = f"SELECT v FROM locked WHERE {some()} ORDER BY k {self.pick('', 'LIMIT 1')} FOR {self.pick('UPDATE', 'SHARE', 'UPDATE SKIP LOCKED')}"
+        write = self.pick(f"UPDATE locked SET v = v + 1 WHERE {some()}", f"DELETE FROM locked WHERE {some()}",
+                          "INSERT INTO locked VALUES (2, 0), (4, 0) ON CONFLICT (k) DO UPDATE SET v = 7")
+        both = f"WITH l AS ({read}), u AS ({write} RETURNING v)"
+        return "TRUNCATE locked; INSERT INTO locked VALUES (1, 10), (2, 20), (3, 30); " + self.pick(
+            f"{both} TABLE l UNION ALL TABLE u", f"{both} TABLE u UNION ALL TABLE l", f"{both} TABLE l",
+            f"{both} SELECT ARRAY(TABLE u), ARRAY(TABLE l)", f"{both} SELECT ARRAY(TABLE l), ARRAY(TABLE u)",
+            f"{both} SELECT v, ARRAY(TABLE u) FROM l", f"{both} SELECT v, ARRAY(TABLE l) FROM u",
+            f"{both} (TABLE l LIMIT 1) UNION ALL TABLE u UNION ALL TABLE l",
+            f"WITH l AS ({read}) {write} RETURNING k, ARRAY(TABLE l)", f"{write} RETURNING k, ARRAY({read})",
+            f"WITH l AS ({read}) UPDATE locked SET v = (SELECT sum(v) FROM l) WHERE {some()} RETURNING *")
 
     def statement(self):
         """No statement depends on the order of groups, or of rows that tie."""
@@ -101,7 +125,8 @@ def main():
         for cursor in ours, theirs:
             cursor.execute(f"SET app.log = ''; {SCHEMA}; SELECT nextval('s')")
         for number in range(args.statements):
-            sql = Maker(rng).statement() if number < args.statements * 0.8 else Maker(rng).nested()
+            make = Maker.statement if number < args.statements * 0.7 else rng.choice((Maker.nested, Maker.nested, Maker.joinable, Maker.locking))
+            sql = make(Maker(rng))
             got, right = outcome(ours, sql), outcome(theirs, sql)
             assert not isinstance(right[0], str), (sql, right)
             if got != right:

@@ -11,8 +11,10 @@
 #include "base/scoped.h"
 #include "cleared_rows.h"
 #include "demand.h"
-#include "exec/write/writer.h"
+#include "exec/write/pipeline.h"
+#include "plan/effects.h"
 #include "plan/row_locks.h"
+#include "plan/subselects/late_locks.h"
 #include "singly.h"
 #include "sql/operator_impl.h"
 #include "txn/claim.h"
@@ -349,6 +351,59 @@ static struct status *locker_run(struct fiber *f, struct op_base *base, struct b
     return NULL;
 }
 
+/* ---- late locks ---- */
+
+/* Each row is looked at when it is asked for, because the row before it may have led to its change. */
+struct unchanged {
+    struct op_base base;
+    struct run *r;
+    const struct row_lock *locks;
+};
+
+static struct status *is_changed(const struct unchanged *o, struct batch *row, bool *out)
+{
+    SCOPED_ARENA(a);
+    struct locking k = {.r = o->r, .a = a, .rows = row};
+    *out = false;
+    for (k.l = o->locks; k.l != NULL && !*out; k.l = k.l->next) {
+        for (const struct late_join *j = o->r->plan->effects->late_joins; j != NULL; j = j->next) {
+            TRY(j->col_vars == k.l->rel->col_vars ? parts_begin(o->r, j->write) : NULL);
+        }
+        if (k.l->is_late && stored_in(&k, 0) != 0) {
+            struct stored_table t = stored_table_of(k.l, stored_in(&k, 0));
+            struct key_span point;
+            TRY(point_of(&k, t, 0, ARENA_ARRAY(a, struct datum, t.desc->n_columns), &point));
+            *out = parts_have_changed(o->r, point.start);
+        }
+    }
+    return NULL;
+}
+
+static struct status *unchanged_run(struct fiber *f, struct op_base *base, struct batch **out)
+{
+    for (bool omits = true; omits;) {
+        omits = false;
+        TRY(op_next(f, base->inputs[0], out));
+        TRY(*out != NULL ? is_changed(CONTAINER_OF(base, struct unchanged, base), *out, &omits)
+                         : NULL);
+    }
+    return NULL;
+}
+
+static struct op *op_unchanged(struct run *r, struct arena *a, const struct pnode *n, struct op *in)
+{
+    for (const struct row_lock *l = n->row_locks; l != NULL; l = l->next) {
+        if (l->is_late) {
+            struct unchanged *o = op_alloc(a, sizeof(*o), in->ncols, in->types, unchanged_run);
+            o->base.inputs[0] = op_singly(a, in);
+            o->r = r;
+            o->locks = l;
+            return &o->base.op;
+        }
+    }
+    return in;
+}
+
 struct status *row_locks_open(struct run *r, struct arena *a, const struct pnode *n,
                               struct op **out)
 {
@@ -366,6 +421,6 @@ struct status *row_locks_open(struct run *r, struct arena *a, const struct pnode
     o->snapshot = snapshot;
     o->claim_test = snapshot != 0 ? n->row_locks->claim_test : NULL;
     o->demand = demand_on(r, n);
-    *out = &o->base.op;
+    *out = op_unchanged(r, a, n, &o->base.op);
     return NULL;
 }

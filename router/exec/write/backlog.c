@@ -4,8 +4,8 @@
 #include "base/long_bytes.h"
 #include "bulk/key_form.h"
 #include "bulk/load.h"
-#include "catalog/inherit.h"
 #include "hidden_key.h"
+#include "plan/effects.h"
 #include "txn/txn_run.h"
 #include "write_buffer.h"
 
@@ -25,17 +25,6 @@ struct backlog {
     struct lane **lanes; /* by leaf */
     struct buf note;
 };
-
-static bool may_include(const Sherd__V1__TableDesc *x, const Sherd__V1__TableDesc *y)
-{
-    return family_of(x) != NULL ? y->n_inherits > 0 || family_of(y) != NULL
-                                : x->partition_key != NULL && y->parent_id != 0;
-}
-
-bool is_kin(const Sherd__V1__TableDesc *x, const Sherd__V1__TableDesc *y)
-{
-    return x->id == y->id || may_include(x, y) || may_include(y, x);
-}
 
 bool reads_own_table(const struct run *r, const struct plan_write *pw)
 {

@@ -15,8 +15,6 @@
 
 enum { GATHERED_BYTES = 4 << 20 }; /* from here on writer_make_room() moves the operations */
 
-/* Whether a row may belong to both tables. */
-bool is_kin(const Sherd__V1__TableDesc *x, const Sherd__V1__TableDesc *y);
 /* Whether the statement reads its table apart from finding the rows that it changes. */
 bool reads_own_table(const struct run *r, const struct plan_write *pw);
 /* Between two batches. Afterwards nothing that was in w->a may be used. */

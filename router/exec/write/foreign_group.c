@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "catalog/derived/not_null.h"
 #include "catalog/partition.h"
+#include "plan/effects.h"
 #include "sql/array.h"
 
 #include <stdlib.h>

@@ -13,6 +13,7 @@
  * far as its rows are asked for, and the rest of it at the end.
  */
 #include "altered_table.h"
+#include "analyze/analyze.h"
 #include "backlog.h"
 #include "changed.h"
 #include "foreign.h"
@@ -25,6 +26,7 @@
 #include "write_scope.h"
 
 #include "base/check.h"
+#include "base/scoped.h"
 #include "sql/operator_impl.h"
 
 struct part {
@@ -48,6 +50,7 @@ struct parts {
     int nsendings;
     struct sending *sendings; /* in their order; at most three for a part */
     struct changed changed;
+    struct key_set old_keys; /* parts_note_change() */
 };
 
 /* ---- setting up ---- */
@@ -150,9 +153,32 @@ static struct parts *parts_create(struct run *r)
         p->w.ends_transaction = ps->n == 1 && r->x->is_last && run_is_fast(r) &&
                                 (!changes_stored_rows(pw->dml) || !foreign_has_actions(&pw->t));
     }
+    if (plan->q->has_late_locks) {
+        key_set_init(&ps->old_keys, r->arena);
+    }
     share_changed(ps, r->arena);
     share_pending(ps, r->arena);
     return ps;
+}
+
+/* ---- late locks ---- */
+
+struct status *parts_note_change(struct run *r, struct stored_row old)
+{
+    if (r->parts == NULL || !r->plan->q->has_late_locks) {
+        return NULL;
+    }
+    SCOPED_BUF(key);
+    int *slot = NULL;
+    TRY(table_index_key(old.t->table, old.t->table->indexes[0], old.values, &key));
+    TRY(arena_reserve(r->parts->old_keys.a, key.len));
+    key_set_add(&r->parts->old_keys, buf_slice(&key), &slot);
+    return NULL;
+}
+
+bool parts_have_changed(const struct run *r, struct slice key)
+{
+    return r->parts != NULL && key_set_find(&r->parts->old_keys, key) != NULL;
 }
 
 /* ---- computing ---- */
@@ -286,13 +312,31 @@ static bool computes_on_demand(const struct run *r, const struct part *p)
     return run_interleaves(r) && (p->pipeline.buffer != NULL || p->pipeline.w.pending == NULL);
 }
 
-struct status *part_open(struct run *r, struct arena *a, const struct pnode *n, struct op **out)
+static struct part *part_of(const struct run *r, const struct cte *c)
 {
     struct part *p = r->parts->all;
-    while (p->pipeline.pw->cte != n->cte) {
+    while (p->pipeline.pw->cte != c) {
         p++;
         ASSERT(p < r->parts->all + r->parts->n);
     }
+    return p;
+}
+
+struct status *parts_begin(struct run *r, const struct cte *c)
+{
+    struct part *p = part_of(r, c);
+    if (p->is_begun) {
+        return NULL;
+    }
+    while (p->pipeline.returned.n == 0 && !p->is_done) {
+        TRY(compute_by(r, p, computes_on_demand(r, p) ? feed_one : feed_all));
+    }
+    return NULL;
+}
+
+struct status *part_open(struct run *r, struct arena *a, const struct pnode *n, struct op **out)
+{
+    struct part *p = part_of(r, n->cte);
     if (!computes_on_demand(r, p)) {
         TRY(compute(r, p));
     }

@@ -598,6 +598,7 @@ static struct status *apply_row(struct pipeline *p, const struct row_change *c, 
     struct stored_row to = {0};
     if (c->event != PLAN_INSERT) {
         TRY(row_stored(r, &p->pw->t, r->arena, row_of(r->arena, c->old_rows, i), &from));
+        TRY(parts_note_change(r, from));
     }
     if (c->event != PLAN_DELETE && !c->is_only_deleted) {
         to = pipeline_new_row(p, c, i);

@@ -95,6 +95,13 @@ struct batch *table_batch(struct arena *a, const struct table_write *t, int nrow
 struct status *returning_rows(struct run *r, const struct plan_write *pw, const struct batch *rows,
                               const struct batch *input, struct batch_list *out) STATUS_MUST_CHECK;
 
+/* parts.c: the stored rows that a statement with late locks (plan/subselects/late_locks.h) has updated
+ * or deleted so far. */
+struct status *parts_note_change(struct run *r, struct stored_row old) STATUS_MUST_CHECK;
+bool parts_have_changed(const struct run *r, struct slice key);
+/* Computes the first row of a writing WITH query, unless it has begun. */
+struct status *parts_begin(struct run *r, const struct cte *c) STATUS_MUST_CHECK;
+
 /* ---- sources ---- */
 
 /* dml.c: passes all rows of an INSERT, UPDATE, DELETE or MERGE to the pipeline, and closes `in`. */

@@ -6,6 +6,7 @@
 
 #include "analyze/analyze_limits.h"
 #include "base/scoped.h"
+#include "plan/effects.h"
 
 enum { BUFFER_BYTES = 2 << 20, BUFFER_OPS = 4096 };
 

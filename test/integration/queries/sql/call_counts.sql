@@ -170,3 +170,20 @@ WITH w AS MATERIALIZED (SELECT g % 50 g, g v FROM generate_series(1, 3000) g) SE
 WITH w AS (SELECT g, nextval('n') FROM generate_series(1, 3000) g) INSERT INTO u SELECT g FROM w LIMIT 2500 ON CONFLICT (id) DO UPDATE SET v = '{}'; SELECT count(*), currval('n') FROM u
 -- A table that is looked up runs such a sub-select once.
 SELECT id FROM o JOIN job ON id = k WHERE g IN (SELECT claim()); SELECT currval('n')
+-- A correlated sub-select with side effects becomes a join only where it does in PostgreSQL.
+SELECT id FROM i WHERE id IN (SELECT g FROM (SELECT g, h, nextval('n') v FROM job WHERE id < 9) s WHERE h = i.id AND v > 0) AND id + 0 < 0; SELECT currval('n')
+SELECT id FROM i WHERE id < 0 AND NOT EXISTS (SELECT FROM (SELECT g, nextval('n') v FROM job WHERE id < 3) s WHERE g = i.id AND v > 0); SELECT currval('n')
+SELECT id FROM job WHERE g + 0 < 0 AND NOT EXISTS (SELECT FROM (SELECT claim() v) s WHERE v = job.g); SELECT currval('n')
+SELECT id FROM i WHERE EXISTS (WITH w AS (SELECT g, nextval('n') FROM generate_series(1, 9) g) SELECT FROM w WHERE g >= id); SELECT currval('n')
+SELECT id FROM i WHERE (SELECT claim() + i.id) IN (SELECT g FROM job WHERE id < 9); SELECT currval('n')
+-- A locking clause omits the rows that its own statement has changed.
+CREATE TABLE acct (id int PRIMARY KEY, v int); INSERT INTO acct SELECT g, 0 FROM generate_series(1, 4) g
+WITH l AS (SELECT * FROM acct FOR UPDATE), u AS (UPDATE acct SET v = v + 1 WHERE id = 2 RETURNING *) TABLE u UNION ALL TABLE l
+WITH l AS (SELECT * FROM acct FOR UPDATE), u AS (UPDATE acct SET v = v + 1 WHERE id = 2 RETURNING *) TABLE l UNION ALL TABLE u
+WITH l AS (SELECT * FROM acct WHERE id = 1 FOR UPDATE) UPDATE acct SET v = v + 1 WHERE id = 1 RETURNING v, (SELECT v FROM l)
+WITH l AS (SELECT * FROM acct FOR UPDATE) UPDATE acct SET v = (SELECT v + 1 FROM l WHERE l.id = acct.id) RETURNING *
+WITH l AS (SELECT * FROM acct WHERE id = 1 FOR UPDATE), u AS (UPDATE acct SET v = v + 1 WHERE id = 1 RETURNING *) SELECT l.v, u.v FROM l, u
+WITH l AS (SELECT * FROM acct FOR SHARE), d AS (INSERT INTO drawn TABLE l) DELETE FROM acct WHERE id = 4; SELECT * FROM drawn WHERE p < 5 AND q < 9
+TRUNCATE acct; INSERT INTO acct SELECT g, g FROM generate_series(1, 3) g; UPDATE acct SET v = (SELECT v FROM acct b WHERE b.id = acct.id - 1 FOR UPDATE) RETURNING *
+WITH u AS (UPDATE acct SET v = 5 WHERE id = 2 RETURNING id), l AS (SELECT * FROM acct WHERE id = 2 FOR UPDATE) SELECT * FROM u LEFT JOIN l USING (id)
+WITH u AS (UPDATE acct SET v = 6 WHERE id = 2 RETURNING id), l AS (SELECT * FROM acct WHERE id = 2 FOR UPDATE) SELECT * FROM u, l

@@ -1,0 +1,151 @@
+/* See late_locks.h. */
+#include "late_locks.h"
+
+#include "analyze/rel_facts.h"
+#include "plan/effects.h"
+
+#include <limits.h>
+
+struct walk {
+    struct query *q;
+    const struct dml *write; /* the innermost one that is visited, or NULL */
+    int nbegun;
+    const struct dml **begun;    /* the writes that may have changed stored rows by now */
+    int *next_visit;             /* by WITH query: the least nbegun at which a visit finds news */
+    const struct cte **begun_as; /* their WITH queries */
+    int joined_from, joined_to;  /* those of them that are on the left of the joins above */
+    const struct late_join *joins;
+    bool is_read_whole;   /* by a write, before that changes a row */
+    bool is_for_next_row; /* Only what a write computes again for each row is visited. */
+};
+
+static void visit(struct walk *w, struct rel *r);
+
+static void mark_tables(struct walk *w, struct rel *r)
+{
+    for (; r != NULL; r = r->left) {
+        bool is_read = r->kind == REL_TABLE && r->lock != LOCK_NONE &&
+                       (w->write == NULL || r->col_vars != w->write->old_vars);
+        for (int i = 0; is_read && i < w->nbegun; i++) {
+            r->is_locked_late |= is_kin(r->table, w->begun[i]->table);
+        }
+        for (int i = w->joined_from; is_read && i < w->joined_to; i++) {
+            if (w->begun_as[i] != NULL && is_kin(r->table, w->begun[i]->table)) {
+                struct late_join *j = ARENA_NEW(w->q->arena, struct late_join);
+                *j = (struct late_join){w->joins, r->col_vars, w->begun_as[i]};
+                w->joins = j;
+            }
+        }
+        w->q->has_late_locks |= r->is_locked_late;
+        mark_tables(w, r->right);
+    }
+}
+
+static void visit_expr(void *walk, const struct expr *e)
+{
+    struct walk *w = walk;
+    for (int i = 0; e != NULL && i < e->nargs; i++) {
+        visit_expr(w, e->args[i]);
+    }
+    if (e != NULL && e->kind == EXPR_SUBPLAN) {
+        const struct subplan *sp = w->q->subplans[e->index];
+        visit(w, !w->is_for_next_row || sp->nouter > 0 ? sp->rel : NULL);
+    }
+}
+
+/* c is NULL for the statement's own write. */
+static void visit_write(struct walk *w, const struct dml *d, const struct cte *c)
+{
+    struct walk around = *w;
+    w->write = d;
+    w->is_read_whole = true;
+    visit(w, d->block.rel);
+    w->is_read_whole = false;
+    if (d->tag != PLAN_INSERT || d->conflict == CONFLICT_UPDATE) {
+        w->begun_as[w->nbegun] = c;
+        w->begun[w->nbegun++] = d;
+    }
+    w->is_for_next_row = true;
+    for (const struct rel *r = d->block.rel; r != NULL && r->kind != REL_JOIN; r = r->left) {
+        rel_exprs(r, visit_expr, w);
+    }
+    w->is_for_next_row = false;
+    write_exprs(d, visit_expr, w);
+    around.nbegun = w->nbegun;
+    around.joins = w->joins;
+    *w = around;
+}
+
+static void visit_cte(struct walk *w, const struct cte *c)
+{
+    if (w->is_for_next_row || w->nbegun < w->next_visit[c->id]) {
+        return;
+    }
+    int joined_to = w->joined_to;
+    if (w->next_visit[c->id] > 0) { /* The write may read it, so it cannot wait for the write. */
+        w->joined_to = 0;
+    }
+    w->next_visit[c->id] = c->dml != NULL || w->is_read_whole ? INT_MAX : w->nbegun + 1;
+    if (c->dml != NULL) {
+        visit_write(w, c->dml, c);
+    } else {
+        visit(w, c->rel);
+    }
+    w->joined_to = joined_to;
+}
+
+static void visit(struct walk *w, struct rel *r)
+{
+    if (r == NULL) {
+        return;
+    }
+    bool is_read_whole = w->is_read_whole;
+    w->is_read_whole &= r->limit == NULL;
+    if (r->kind == REL_CTE) {
+        visit_cte(w, r->cte);
+    }
+    int before = w->nbegun, joined_from = w->joined_from, joined_to = w->joined_to;
+    visit(w, r->left);
+    if (r->kind == REL_JOIN && w->nbegun > before) {
+        w->joined_from = joined_to > 0 ? joined_from : before;
+        w->joined_to = w->nbegun;
+    }
+    visit(w, r->right);
+    w->joined_from = joined_from;
+    w->joined_to = joined_to;
+    int nbegun = w->nbegun;
+    rel_exprs(r, visit_expr, w);
+    if (w->nbegun > nbegun && r->kind != REL_JOIN) {
+        visit(w, r->left); /* Its later rows follow the write that the first one has started. */
+    }
+    if (r->kind == REL_LOCK) {
+        mark_tables(w, r->left);
+    }
+    w->is_read_whole = is_read_whole;
+}
+
+const struct late_join *late_locks_mark(struct query *q)
+{
+    bool writes = q->dml != NULL;
+    for (int i = 0; i < q->nctes; i++) {
+        writes |= q->ctes[i]->dml != NULL;
+    }
+    if (!writes || !q->has_locks) {
+        return NULL;
+    }
+    struct walk w = {.q = q,
+                     .begun = ARENA_ARRAY(q->arena, const struct dml *, q->nctes + 1),
+                     .begun_as = ARENA_ARRAY(q->arena, const struct cte *, q->nctes + 1),
+                     .next_visit = ARENA_ARRAY(q->arena, int, q->nctes + 1)};
+    if (q->dml != NULL) {
+        visit_write(&w, q->dml, NULL);
+    } else {
+        visit(&w, q->block.rel);
+    }
+    for (int i = q->nctes - 1; i >= 0; i--) { /* The writes that nobody has read come last. */
+        if (q->ctes[i]->dml != NULL) {
+            visit_cte(&w, q->ctes[i]);
+        }
+    }
+    return w.joins;
+}

@@ -1,0 +1,26 @@
+/*
+ * A locking clause omits the rows that its own statement has already updated or deleted. A locking read
+ * is *late* if it can follow such a change in the order in which the statement is written: in SET or
+ * RETURNING, in a correlated sub-select of a write, or after a reader of a writing WITH query.
+ *
+ * A late read is locked by a P_LOCK, which looks each row up among the changed ones, and its statement
+ * keeps PostgreSQL's order (plan/effects.h). The claim of a job queue comes before its write, so it
+ * pays for neither.
+ */
+#ifndef ROUTER_PLAN_LATE_LOCKS_H
+#define ROUTER_PLAN_LATE_LOCKS_H
+
+#include "analyze/query.h"
+
+/* A writing WITH query on the left of a join, and a late read on its right. The write gets its first
+ * row before the read does, as in PostgreSQL, whichever side the plan begins with. */
+struct late_join {
+    const struct late_join *next;
+    const int *col_vars; /* of the table that is read */
+    const struct cte *write;
+};
+
+/* Sets `is_locked_late` of tables, and `has_late_locks`. The planner has not rewritten q yet. */
+const struct late_join *late_locks_mark(struct query *q);
+
+#endif
