@@ -156,7 +156,8 @@ static bool waits_for_left(const struct planner *p, const struct rel *r, const s
 {
     left = left->kind == P_FILTER ? left->left : left;
     bool is_point = left->kind == P_SCAN && left->scan->is_point;
-    return (r->join == JOIN_ANTI ? p->q->nworks == 0 || is_point : r->join == JOIN_SEMI && is_point) &&
+    return (r->join == JOIN_ANTI ? p->q->nworks == 0 || is_point
+                                 : r->join == JOIN_SEMI && is_point) &&
            rel_is_lazy(p->q, r->right, NULL);
 }
 

@@ -67,8 +67,11 @@ class Maker:
 
     def locking(self):
         """A locking read before, within or after a write of the same statement."""
-        some = lambda: self.pick("true", "k = 1", "k = 2", "k > 1", "k < 3")
-        read = f"SELECT v FROM locked WHERE {some()} ORDER BY k {self.pick('', 'LIMIT 1')} FOR {self.pick('UPDATE', 'SHARE', 'UPDATE SKIP LOCKED')}"
+        def some():
+            return self.pick("true", "k = 1", "k = 2", "k > 1", "k < 3")
+
+        lock = self.pick("UPDATE", "SHARE", "UPDATE SKIP LOCKED")
+        read = f"SELECT v FROM locked WHERE {some()} ORDER BY k {self.pick('', 'LIMIT 1')} FOR {lock}"
         write = self.pick(f"UPDATE locked SET v = v + 1 WHERE {some()}", f"DELETE FROM locked WHERE {some()}",
                           "INSERT INTO locked VALUES (2, 0), (4, 0) ON CONFLICT (k) DO UPDATE SET v = 7")
         both = f"WITH l AS ({read}), u AS ({write} RETURNING v)"
@@ -125,7 +128,8 @@ def main():
         for cursor in ours, theirs:
             cursor.execute(f"SET app.log = ''; {SCHEMA}; SELECT nextval('s')")
         for number in range(args.statements):
-            make = Maker.statement if number < args.statements * 0.7 else rng.choice((Maker.nested, Maker.nested, Maker.joinable, Maker.locking))
+            others = Maker.nested, Maker.nested, Maker.joinable, Maker.locking
+            make = Maker.statement if number < args.statements * 0.7 else rng.choice(others)
             sql = make(Maker(rng))
             got, right = outcome(ours, sql), outcome(theirs, sql)
             assert not isinstance(right[0], str), (sql, right)
