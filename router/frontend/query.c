@@ -17,6 +17,7 @@
 #include "batch.h"
 #include "catalog/site.h"
 #include "frontend_limits.h"
+#include "session/bound_portals.h"
 #include "session/retry/blocked.h"
 #include "session/row_binding.h"
 #include "sql/long_value.h"
@@ -915,6 +916,11 @@ void query_before_farewell(struct conn *c)
 
 static void flush_message(struct fiber *f, struct conn *c)
 {
+    /* An Execute that has arrived was sent before the client could learn of its Bind. */
+    struct status *st = input_peek(&c->in) != 'E' ? bound_portals_pause(f, c->session) : NULL;
+    if (st != NULL) {
+        extended_failed(f, c, st);
+    }
     /* A client that is gone shows in is_gone. */
     (void)status_consume(conn_flush(f, c));
 }

@@ -49,8 +49,8 @@ struct status *bound_portals_open(struct fiber *f, struct session *s, const stru
     return nullptr;
 }
 
-/* A bound statement of any kind that is the first of a block with one snapshot, or NULL. */
-static const struct portal *first_of_block(struct session *s)
+/* A bound statement of any kind that is the first of a transaction with one snapshot, or NULL. */
+static const struct portal *first_of_txn(struct session *s)
 {
     if (s->block_has_query || session_is_failed(s)) {
         return nullptr;
@@ -59,7 +59,11 @@ static const struct portal *first_of_block(struct session *s)
     while (p != nullptr && (p->state != PORTAL_READY || p->plan == nullptr || p->is_cursor)) {
         p = p->hh.next;
     }
-    return p != nullptr && settings_modes(s).isolation != TXN_READ_COMMITTED ? p : nullptr;
+    if (p == nullptr || settings_modes(s).isolation == TXN_READ_COMMITTED) {
+        return nullptr;
+    }
+    /* A procedure that is alone in its transaction may commit, so it has to stay alone. */
+    return session_in_block(s) || plan_procedure(p->plan) == nullptr ? p : nullptr;
 }
 
 /* This is no step of a replay, because the client has learned nothing of the snapshot. */
@@ -73,15 +77,16 @@ static struct status *take_snapshot(struct fiber *f, struct session *s)
     return txn_read_timestamp(f, s->txn, &ts);
 }
 
-struct status *bound_portals_sync(struct fiber *f, struct session *s)
+struct status *bound_portals_pause(struct fiber *f, struct session *s)
 {
     const struct portal *query = next_unopened(s, nullptr);
-    const struct portal *p = query != nullptr ? query : first_of_block(s);
+    const struct portal *p = query != nullptr ? query : first_of_txn(s);
     if (p == nullptr) {
         return nullptr;
     }
     execute_enter(f, s, nullptr);
     execute_shows(s, p->prepared->sql, p->prepared->sql_len);
+    session_statement_comes(s, MOVE_PIPE);
     return execute_leave(
         f, s, query != nullptr ? bound_portals_open(f, s, nullptr) : take_snapshot(f, s));
 }

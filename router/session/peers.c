@@ -220,6 +220,8 @@ static Sherd__V1__SessionView *view_of(struct arena *a, struct session *s)
 {
     const struct session_activity *doing = &s->activity;
     bool is_idle = s->running == NULL;
+    /* A transaction without BEGIN is active until its Sync, as in PostgreSQL. */
+    bool is_active = !is_idle || (s->state != STATE_IDLE && !session_in_block(s));
     const char *application = session_setting(s, "application_name");
     Sherd__V1__SessionView *v = ARENA_NEW(a, Sherd__V1__SessionView);
     sherd__v1__session_view__init(v);
@@ -236,10 +238,10 @@ static Sherd__V1__SessionView *view_of(struct arena *a, struct session *s)
     }
     v->client = arena_strdup(a, s->client);
     v->connected_us = doing->connected_us;
-    v->txn_us = (!is_idle && doing->sender == NULL) || session_in_block(s) ? s->txn_now_us : 0;
+    v->txn_us = (is_active && doing->sender == NULL) || session_in_block(s) ? s->txn_now_us : 0;
     v->query_us = doing->began_us;
-    v->changed_us = is_idle ? doing->ended_us : doing->began_us;
-    v->state = arena_strdup(a, !is_idle               ? "active"
+    v->changed_us = is_active ? doing->began_us : doing->ended_us;
+    v->state = arena_strdup(a, is_active              ? "active"
                                : session_is_failed(s) ? "idle in transaction (aborted)"
                                : session_in_block(s)  ? "idle in transaction"
                                                       : "idle");

@@ -781,7 +781,8 @@ struct status *session_sync(struct fiber *f, struct session *s)
     s->expects_sync = false;
     forward_message_ends(s);
     /* WITH HOLD: it has been read outside of a block. */
-    struct status *st = session_in_block(s) ? bound_portals_sync(f, s) : portals_before_commit(f, s);
+    struct status *st =
+        session_in_block(s) ? bound_portals_pause(f, s) : portals_before_commit(f, s);
     st = st == NULL ? session_end_implicit(f, s) : st;
     if (s->state == STATE_IDLE) {
         s->txn_now_us = 0; /* A Parse alone has fixed now(), without beginning a transaction. */

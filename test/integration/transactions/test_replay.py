@@ -390,6 +390,38 @@ def bound_portals(c):
     w.close()
 
 
+def flushed_portals(c):
+    """A Flush between Bind and Execute, with and without a block. The values are PostgreSQL's."""
+    def flush(*messages, last):
+        w.send(*messages, (b"H", b""))
+        return [row(body)[0] for kind, body in w.until(last) if kind == b"D"]
+
+    w = Wire(c.port)
+    read, pid = "SELECT sum(v) FROM t", w.rows("SELECT pg_backend_pid()")[0][0]
+    activity = f"SELECT state, xact_start IS NOT NULL FROM pg_stat_activity WHERE pid = {pid}"
+    other = fresh(c, 2)
+    for level, begin, sql in itertools.product(("READ COMMITTED", "SERIALIZABLE"), ("", "BEGIN"),
+                                               (read, f"INSERT INTO t SELECT 3, ({read}) RETURNING v")):
+        query(other, "DELETE FROM t WHERE id = 3; UPDATE t SET v = id")
+        w.rows(f"SET default_transaction_isolation = '{level}'")
+        w.rows(begin)
+        flush(*Wire.statement(sql, describe=False)[:2], last=b"2")
+        query(other, "UPDATE t SET v = v + 1")
+        is_later = level == "READ COMMITTED" and sql != read
+        check(flush((b"E", bytes(5)), last=b"C"), ["5" if is_later else "3"], f"{level}, {begin}, {sql}")
+        if not begin:
+            check(query(other, activity), [("active", True)], "before Sync")
+        w.send((b"S", b""))
+        w.until(b"Z")
+        w.rows("ROLLBACK")
+        check(query(other, activity), [("idle", False)], "after Sync")
+    w.rows("CREATE PROCEDURE commits() LANGUAGE plpgsql AS 'BEGIN COMMIT; END'")
+    flush(*Wire.statement("CALL commits()", describe=False)[:2], last=b"2")
+    w.send((b"E", bytes(5)), (b"S", b""))
+    check([kind for kind, _ in w.until(b"Z")], [b"C", b"Z"], "a procedure that commits")
+    w.close()
+
+
 def portals_without_a_plan(c):
     """The rows and the last message of each Execute. The values are PostgreSQL's."""
     def execute(rows):
@@ -659,8 +691,8 @@ def main():
     with Cluster(1) as c:
         query(c.connect(), "ALTER SYSTEM SET sherd.reserve_reads = off")  # Writers would wait instead of causing a replay.
         for test in (same_results, other_results, switched_off, savepoints, told_in_reports, told_by_constraints, gives_way, sequences,
-                     own_effects, copies, portals, bound_portals, portals_without_a_plan, cursors, locking_cursors, locked_rows,
-                     over_grpc, moved_elsewhere):
+                     own_effects, copies, portals, bound_portals, flushed_portals, portals_without_a_plan, cursors, locking_cursors,
+                     locked_rows, over_grpc, moved_elsewhere):
             test(c)
             print(f"{test.__name__}: ok", flush=True)
     for test in (leader_lost, snapshot_kept, leader_lost_in_copy):
