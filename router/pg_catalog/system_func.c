@@ -664,10 +664,10 @@ static struct status *fn_relation_filenode(struct call *q)
 
 /* ---- sizes ---- */
 
-static struct status *size_of(struct call *q, uint32_t table, uint32_t db, bool is_logical)
+static struct status *size_of(struct call *q, uint32_t db)
 {
     *q->out = datum_int(0);
-    return stored_bytes(q->f, &q->x->env, table, db, is_logical, &q->out->i);
+    return database_bytes(q->f, &q->x->env, db, &q->out->i);
 }
 
 static struct status *fn_relation_size(struct call *q)
@@ -684,18 +684,12 @@ static struct status *fn_relation_size(struct call *q)
         (r.index != NULL && wants_indexes) || !(is_logical || slice_eq(fork, slice_str("main")))) {
         return fn_zero(q);
     }
-    if (r.index == NULL && is_logical) {
-        return size_of(q, r.table->id, 0, is_logical);
-    }
-    struct stored_parts parts;
-    TRY(stored_parts(q->f, &q->x->env, r.table, r.index != NULL ? r.index->oid : 0, is_logical,
-                     &parts));
-    bool wants_all = strcmp(q->fn->name, "pg_total_relation_size") == 0;
-    *q->out = datum_int(r.index != NULL ? parts.one_index
-                        : wants_indexes ? parts.indexes
-                        : wants_all     ? parts.rows + parts.indexes
-                                        : parts.rows);
-    return NULL;
+    bool wants_all = is_logical || strcmp(q->fn->name, "pg_total_relation_size") == 0;
+    struct stored_choice choice = {.has_rows = r.index == NULL && !wants_indexes,
+                                   .has_indexes = wants_indexes || wants_all,
+                                   .index_oid = r.index != NULL ? r.index->oid : 0,
+                                   .is_logical = is_logical};
+    return relation_bytes(q->f, &q->x->env, r.table, choice, q->out);
 }
 
 static struct status *fn_database_size(struct call *q)
@@ -706,7 +700,7 @@ static struct status *fn_database_size(struct call *q)
                          ? l.v[i]->id == oid_arg(q, 0)
                          : slice_eq(slice_str(l.v[i]->name), datum_slice(&q->args[0]));
         if (is_it) {
-            return size_of(q, 0, l.v[i]->id, false);
+            return size_of(q, l.v[i]->id);
         }
     }
     if (takes(q, 0, TYPE_OID) ? oid_arg(q, 0) == DATABASE_TEMPLATE0
@@ -731,7 +725,7 @@ static struct status *fn_tablespace_size(struct call *q)
         return name == NULL ? NULL : fn_zero(q);
     }
     TRY(check_tablespace(name));
-    return size_of(q, 0, 0, false);
+    return size_of(q, 0);
 }
 
 /* ---- sessions ---- */

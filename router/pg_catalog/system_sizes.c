@@ -2,10 +2,8 @@
 #include "system_sizes.h"
 
 #include "api/disk_text.h"
-#include "base/check.h"
 #include "base/mem.h"
 #include "base/scoped.h"
-#include "catalog/vector_index.h"
 #include "metadata/bases.h"
 #include "metadata/table_ids.h"
 #include "router_internal.h"
@@ -17,21 +15,27 @@
 #include <math.h>
 #include <stdlib.h>
 
-enum { KEPT_MS = 100, LOOK_MS = 1000, REST_MS = 30000 };
-enum { EMPTY_BYTES = 8192 }; /* Monitoring queries divide by a table's size. */
+enum { KEPT_MS = 100, LOOK_MS = 5000, REST_MS = 30000 };
+enum { LARGE_SHARD_BYTES = 64 << 20 }; /* Beyond this, the rows in memtables hardly count. */
 
 struct table_size {
     uint32_t id, database_id;
+    double on_disk; /* its equal shares */
+    bool is_heir;   /* It has the id of a dropped temporary table, whose bytes may still be there. */
+};
+
+struct shard_size {
+    uint64_t id;
     double on_disk, logical;
-    bool has_own_shard;
-    bool is_heir; /* It has the id of a dropped temporary table, whose bytes may still be there. */
+    uint32_t only_table; /* 0: it has the bytes of several */
 };
 
 struct table_sizes {
     uint64_t revision, until_ns;
-    uint64_t rest_ns; /* after a shard has not answered, no shard is asked for rows until then */
-    size_t n;
-    struct table_size v[]; /* by id */
+    uint64_t rest_ns; /* after a shard has not answered, no shard is asked until then */
+    size_t n, nshards;
+    struct shard_size *shards; /* by id; they lie behind v */
+    struct table_size v[];
 };
 
 struct survey {
@@ -87,19 +91,27 @@ static bool add_shard(void *ctx, const struct shard_info *s)
     for (int i = 0; has_layers && i < z->kept.n; i++) {
         shares += has_keys_of(s, z->kept.v[i].spans, z->kept.v[i].span_count);
     }
-    double on_disk = shard_bytes(z->status, s->shard_id, false);
-    double logical = shard_bytes(z->status, s->shard_id, true);
+    struct shard_size *size = &z->sizes->shards[z->sizes->nshards++];
+    *size = (struct shard_size){.id = s->shard_id,
+                                .on_disk = shard_bytes(z->status, s->shard_id, false),
+                                .logical = shard_bytes(z->status, s->shard_id, true)};
     for (size_t i = 0; i < count; i++) {
-        z->sizes->v[z->here[i]].on_disk += on_disk / (double)shares;
-        z->sizes->v[z->here[i]].logical += logical / (double)shares;
-        z->sizes->v[z->here[i]].has_own_shard |= shares == 1 && !z->sizes->v[z->here[i]].is_heir;
+        struct table_size *t = &z->sizes->v[z->here[i]];
+        t->on_disk += size->on_disk / (double)shares;
+        size->only_table = shares == 1 && !t->is_heir ? t->id : 0;
     }
+    return true;
+}
+
+static bool count_shard(void *ctx, const struct shard_info *)
+{
+    ++*(size_t *)ctx;
     return true;
 }
 
 static int by_id(const void *x, const void *y)
 {
-    uint32_t a = ((const struct table_size *)x)->id, b = ((const struct table_size *)y)->id;
+    uint64_t a = ((const struct shard_size *)x)->id, b = ((const struct shard_size *)y)->id;
     return (a > b) - (a < b);
 }
 
@@ -110,13 +122,15 @@ static struct status *renew(struct fiber *f, const struct plan_env *env)
     Sherd__V1__MetaStatusReply *status = NULL;
     TRY(meta_status(f, r->meta, a, &status));
     struct table_list tables = tables_of(env->catalog, 0, a);
-    size_t n = (size_t)tables.n;
+    size_t n = (size_t)tables.n, nshards = 0;
+    shard_map_scan(r->meta, slice_make(NULL, 0), slice_make(NULL, 0), count_shard, &nshards);
     struct survey z = {.status = status,
                        .ranges = ARENA_ARRAY(a, struct key_span *, n + 1),
                        .nranges = ARENA_ARRAY(a, int, n + 1),
                        .here = ARENA_ARRAY(a, size_t, n + 1),
-                       .sizes = mem_alloc(sizeof(*z.sizes) + sizeof(*z.sizes->v) * n)};
-    z.sizes->n = n;
+                       .sizes = mem_alloc(sizeof(*z.sizes) + sizeof(*z.sizes->v) * n +
+                                          sizeof(*z.sizes->shards) * nshards)};
+    *z.sizes = (struct table_sizes){.n = n, .shards = (void *)(z.sizes->v + n)};
     z.bases = meta_base_map(r->meta);
     z.kept = branches_kept_tables(r->meta, env->catalog, a);
     for (size_t i = 0; i < n; i++) {
@@ -129,7 +143,7 @@ static struct status *renew(struct fiber *f, const struct plan_env *env)
         }
     }
     shard_map_scan(r->meta, slice_make(NULL, 0), slice_make(NULL, 0), add_shard, &z);
-    qsort(z.sizes->v, n, sizeof(*z.sizes->v), by_id);
+    qsort(z.sizes->shards, z.sizes->nshards, sizeof(*z.sizes->shards), by_id);
     z.sizes->revision = catalog_revision(env->catalog);
     z.sizes->until_ns = loop_clock_ns(r->loop) + ms_to_ns(KEPT_MS);
     z.sizes->rest_ns = r->table_sizes != NULL ? r->table_sizes->rest_ns : 0;
@@ -138,61 +152,34 @@ static struct status *renew(struct fiber *f, const struct plan_env *env)
     return NULL;
 }
 
-static double bytes_of(const struct table_size *t, bool is_logical)
-{
-    return is_logical ? t->logical : t->on_disk;
-}
-
-/* False if the shards do not answer soon, so that sizes can be listed during an outage. */
-static bool is_known_empty(struct fiber *f, const struct plan_env *env, uint32_t table_id)
-{
-    struct router *r = env->router;
-    const Sherd__V1__TableDesc *t = catalog_table_by_id(env->catalog, table_id);
-    if (t == NULL || loop_clock_ns(r->loop) < r->table_sizes->rest_ns) {
-        return false;
-    }
-    bool is_empty = false;
-    uint64_t outer = fiber_deadline(f), limit = loop_clock_ns(r->loop) + ms_to_ns(LOOK_MS);
-    fiber_set_deadline(f, outer != 0 && outer < limit ? outer : limit);
-    bool has_failed = status_consume(live_size_is_zero(f, r, t, &is_empty));
-    fiber_set_deadline(f, outer);
-    if (has_failed && loop_clock_ns(r->loop) >= limit) {
-        r->table_sizes->rest_ns = loop_clock_ns(r->loop) + ms_to_ns(REST_MS);
-    }
-    return is_empty;
-}
-
-struct status *stored_bytes(struct fiber *f, const struct plan_env *env, uint32_t table_id,
-                            uint32_t database_id, bool is_logical, int64_t *out)
+static struct status *need_sizes(struct fiber *f, const struct plan_env *env)
 {
     const struct table_sizes *s = env->router->table_sizes;
-    if (s == NULL || env->avoids_catalog_shortcuts ||
-        s->revision != catalog_revision(env->catalog) ||
-        loop_clock_ns(env->router->loop) > s->until_ns) {
-        TRY(renew(f, env));
-        s = env->router->table_sizes;
-        ASSERT(s != NULL);
+    bool is_kept = s != NULL && !env->avoids_catalog_shortcuts &&
+                   s->revision == catalog_revision(env->catalog) &&
+                   loop_clock_ns(env->router->loop) <= s->until_ns;
+    return is_kept ? NULL : renew(f, env);
+}
+
+struct status *database_bytes(struct fiber *f, const struct plan_env *env, uint32_t database_id,
+                              int64_t *out)
+{
+    TRY(need_sizes(f, env));
+    const struct table_sizes *s = env->router->table_sizes;
+    double bytes = 0;
+    for (size_t i = 0; i < s->n; i++) {
+        bytes += database_id == 0 || s->v[i].database_id == database_id ? s->v[i].on_disk : 0;
     }
-    const struct table_size *one =
-        bsearch(&(struct table_size){.id = table_id}, s->v, s->n, sizeof(*s->v), by_id);
-    double bytes = one != NULL ? bytes_of(one, is_logical) : 0;
-    for (size_t i = 0; table_id == 0 && i < s->n; i++) {
-        bytes += database_id == 0 || s->v[i].database_id == database_id
-                     ? bytes_of(&s->v[i], is_logical)
-                     : 0;
-    }
-    bool is_guess = one != NULL && (bytes == 0 || !one->has_own_shard);
-    *out = is_guess && is_known_empty(f, env, table_id) ? EMPTY_BYTES : llround(bytes);
+    *out = llround(bytes);
     return fiber_check(f);
 }
 
 /* ---- the parts of a table ---- */
 
 /* Bytes of the formats in sql/codec.h. */
-enum { KEY_PREFIX_BYTES = 8, KEY_NUMBER_BYTES = 9, KEY_TEXT_OVERHEAD = 2, ROW_OVERHEAD = 7 };
+enum { KEY_PREFIX_BYTES = 8, ROW_OVERHEAD = 7 };
 enum { PAGE_BYTES = 8192 };
-/* What statistics do not tell. A partial index is taken to have one row in three. */
-enum { VALUE_BYTES_GUESS = 32, TERM_BYTES_GUESS = 8, PARTIAL_ROWS_GUESS = 3 };
+enum { VALUE_BYTES_GUESS = 32 }; /* if statistics do not tell */
 
 static double value_bytes(const struct table_stats *s, const Sherd__V1__ColumnDesc *c)
 {
@@ -204,75 +191,201 @@ static double value_bytes(const struct table_stats *s, const Sherd__V1__ColumnDe
     return fixed > 0 ? fixed : VALUE_BYTES_GUESS;
 }
 
-static double key_bytes(const struct table_stats *s, const Sherd__V1__TableDesc *t,
-                        const Sherd__V1__IndexDesc *ix)
+double index_key_bytes(const struct table_stats *s, const Sherd__V1__TableDesc *t,
+                       const Sherd__V1__IndexDesc *ix)
 {
     double bytes = 0;
     for (size_t i = 0; i < ix->n_columns; i++) {
-        bytes += fmax(KEY_NUMBER_BYTES,
-                      value_bytes(s, t->columns[ix->columns[i]->ordinal]) + KEY_TEXT_OVERHEAD);
+        bytes += value_bytes(s, t->columns[ix->columns[i]->ordinal]);
     }
     return bytes;
 }
 
-/* For an index with one entry for each row. The entries of the primary index are the rows' keys. */
-static double entry_bytes(const struct table_stats *s, const Sherd__V1__TableDesc *t,
-                          const Sherd__V1__IndexDesc *ix)
+/* What one shard has of one index. */
+struct piece {
+    struct shard_size shard;
+    size_t index;
+    struct key_span span;
+    double keys, bytes; /* of live entries, before compression */
+};
+
+struct measure {
+    struct arena *arena;
+    struct router *router;
+    const Sherd__V1__TableDesc *table;
+    struct stored_choice choice;
+    struct {
+        struct piece *v;
+        int n, cap;
+    } pieces;
+    struct piece next; /* the index and the span that are being cut */
+    struct status *status;
+    double *bytes;              /* of each index */
+    double row_keys, row_bytes; /* of the rows that were sampled */
+};
+
+static bool add_piece(void *ctx, const struct shard_info *s)
 {
-    double primary = key_bytes(s, t, t->indexes[0]);
-    double bytes = KEY_PREFIX_BYTES + primary;
-    if (ix == t->indexes[0]) {
-        return bytes;
+    struct measure *m = ctx;
+    const struct table_sizes *z = m->router->table_sizes;
+    struct piece p = m->next;
+    p.shard.id = s->shard_id;
+    const struct shard_size *known = bsearch(&p.shard, z->shards, z->nshards, sizeof(*known), by_id);
+    p.shard = known != NULL ? *known : p.shard;
+    if (slice_cmp(s->start, p.span.start) > 0) {
+        p.span.start = arena_copy(m->arena, s->start);
     }
-    bytes += KEY_PREFIX_BYTES + key_bytes(s, t, ix) + (ix->unique ? 0 : primary);
-    for (size_t i = 0; ix->is_covering && i < ix->n_columns + ix->n_included; i++) {
-        size_t n = ix->n_columns;
-        bytes += value_bytes(s, t->columns[i < n ? ix->columns[i]->ordinal : ix->included[i - n]]);
+    if (s->end.len > 0 && slice_cmp(s->end, p.span.end) < 0) {
+        p.span.end = arena_copy(m->arena, s->end);
     }
-    return bytes;
+    m->status = ARENA_ROOM(m->arena, &m->pieces);
+    if (m->status == NULL) {
+        m->pieces.v[m->pieces.n++] = p;
+    }
+    return m->status == NULL;
 }
 
-/* The index's bytes for each row of the table. It reads no rows, since it runs for each index of a list, and
- * for roles that may not see them. */
-static double index_weight(const struct table_stats *s, const Sherd__V1__TableDesc *t,
-                           const Sherd__V1__IndexDesc *ix)
+static int by_shard(const void *x, const void *y)
 {
-    double bytes = entry_bytes(s, t, ix);
-    if (ix->inverted && !index_is_vector(ix)) { /* Each term repeats the rest of the entry. */
-        double terms = key_bytes(s, t, ix);
-        bytes = terms + (bytes - terms) * terms / TERM_BYTES_GUESS;
-    }
-    return index_is_partial(ix) ? bytes / PARTIAL_ROWS_GUESS : bytes;
+    const struct piece *a = x, *b = y;
+    int order = by_id(&a->shard, &b->shard);
+    return order != 0 ? order : (a->index > b->index) - (a->index < b->index);
 }
 
+static struct status *cut_pieces(struct measure *m)
+{
+    for (size_t k = 0; k < m->table->n_indexes; k++) {
+        int n = 0;
+        const struct key_span *spans = index_spans(m->arena, m->table, m->table->indexes[k], &n);
+        for (int i = 0; i < n; i++) {
+            m->next = (struct piece){.index = k, .span = spans[i]};
+            shard_map_scan(m->router->meta, spans[i].start, spans[i].end, add_piece, m);
+            TRY(m->status);
+        }
+    }
+    if (m->pieces.n > 0) {
+        qsort(m->pieces.v, (size_t)m->pieces.n, sizeof(*m->pieces.v), by_shard);
+    }
+    return NULL;
+}
+
+/* An index that pg_index does not list counts with the rows. */
+static bool is_chosen(const struct measure *m, size_t index)
+{
+    const Sherd__V1__IndexDesc *ix = m->table->indexes[index];
+    if (m->choice.index_oid != 0) {
+        return ix->oid == m->choice.index_oid;
+    }
+    return index_is_visible(m->table, ix) ? m->choice.has_indexes : m->choice.has_rows;
+}
+
+static bool is_needed(const struct measure *m, size_t index)
+{
+    return is_chosen(m, index) || (index == 0 && m->choice.has_rows);
+}
+
+static struct status *sample_piece(struct fiber *f, struct measure *m, struct piece *p)
+{
+    struct router *r = m->router;
+    if (loop_clock_ns(r->loop) < r->table_sizes->rest_ns) {
+        return status_new(UNAVAILABLE, "a shard has not answered lately");
+    }
+    uint64_t outer = fiber_deadline(f), limit = loop_clock_ns(r->loop) + ms_to_ns(LOOK_MS);
+    fiber_set_deadline(f, outer != 0 && outer < limit ? outer : limit);
+    struct status *st = live_size_of_span(f, r, m->table->id, &p->span, &p->keys, &p->bytes);
+    fiber_set_deadline(f, outer);
+    if (st != NULL && loop_clock_ns(r->loop) >= limit) {
+        r->table_sizes->rest_ns = loop_clock_ns(r->loop) + ms_to_ns(REST_MS);
+    }
+    m->row_keys += p->index == 0 ? p->keys : 0;
+    m->row_bytes += p->index == 0 ? p->bytes : 0;
+    return st;
+}
+
+/* The n pieces of one shard. If it has no other table, they also share its old row versions. */
+static struct status *measure_shard(struct fiber *f, struct measure *m, struct piece *v, int n)
+{
+    const struct shard_size *s = &v->shard;
+    bool is_own = s->only_table == m->table->id, is_wanted = false;
+    bool is_whole = is_own && v->index == v[n - 1].index && s->logical >= LARGE_SHARD_BYTES;
+    double live = 0;
+    for (int i = 0; i < n; i++) {
+        is_wanted |= is_needed(m, v[i].index);
+    }
+    for (int i = 0; is_wanted && !is_whole && i < n; i++) {
+        TRY(is_own || is_needed(m, v[i].index) ? sample_piece(f, m, &v[i]) : NULL);
+        live += v[i].bytes;
+    }
+    double total = is_own ? fmax(live, s->logical) : live;
+    total *= m->choice.is_logical || s->logical == 0 ? 1 : s->on_disk / s->logical;
+    for (int i = 0; i < n; i++) {
+        m->bytes[v[i].index] += total * (live > 0 ? v[i].bytes / live : i == 0);
+    }
+    return NULL;
+}
+
+static struct status *measure_table(struct fiber *f, struct measure *m)
+{
+    TRY(cut_pieces(m));
+    struct piece *v = m->pieces.v;
+    for (int from = 0, to = 0; from < m->pieces.n; from = to) {
+        while (to < m->pieces.n && v[to].shard.id == v[from].shard.id) {
+            to++;
+        }
+        TRY(measure_shard(f, m, v + from, to - from));
+    }
+    return NULL;
+}
+
+/* The entries of the primary index are the keys of the rows. */
+static double primary_key_share(const struct measure *m)
+{
+    const Sherd__V1__TableDesc *t = m->table;
+    const struct table_stats *stats = stats_of(m->router, t, m->arena).stats;
+    double key = KEY_PREFIX_BYTES + index_key_bytes(stats, t, t->indexes[0]);
+    double row = key + ROW_OVERHEAD;
+    for (size_t i = 0; i < t->n_columns; i++) {
+        row += column_is_visible(t, t->columns[i]) ? value_bytes(stats, t->columns[i]) : 0;
+    }
+    return fmin(key / (m->row_keys > 0 ? m->row_bytes / m->row_keys : row), 0.5);
+}
+
+/* At least one, because monitoring queries divide by a table's size. */
 static int64_t whole_pages(double bytes)
 {
-    return (int64_t)ceil(bytes / PAGE_BYTES) * PAGE_BYTES;
+    return (int64_t)fmax(ceil(bytes / PAGE_BYTES), 1) * PAGE_BYTES;
 }
 
-struct status *stored_parts(struct fiber *f, const struct plan_env *env,
-                            const Sherd__V1__TableDesc *t, uint32_t index_oid, bool is_logical,
-                            struct stored_parts *out)
+static int64_t chosen_bytes(const struct measure *m)
+{
+    const Sherd__V1__TableDesc *t = m->table;
+    double rows = 0;
+    int64_t indexes = 0;
+    for (size_t k = 0; k < t->n_indexes; k++) {
+        bool is_apart = index_is_visible(t, t->indexes[k]) || m->choice.index_oid != 0;
+        double own = !is_apart ? 0 : m->bytes[k] * (k == 0 ? primary_key_share(m) : 1);
+        rows += m->bytes[k] - own;
+        indexes += is_apart && is_chosen(m, k) ? whole_pages(own) : 0;
+    }
+    return indexes + (m->choice.has_rows ? whole_pages(rows) : 0);
+}
+
+struct status *relation_bytes(struct fiber *f, const struct plan_env *env,
+                              const Sherd__V1__TableDesc *t, struct stored_choice choice,
+                              struct datum *out)
 {
     SCOPED_ARENA(a);
-    *out = (struct stored_parts){};
-    int64_t total = 0;
-    TRY(stored_bytes(f, env, t->id, 0, is_logical, &total));
-    const struct table_stats *stats = stats_of(env->router, t, a).stats;
-    double rows = ROW_OVERHEAD, indexes = 0;
-    for (size_t i = 0; i < t->n_columns; i++) {
-        rows += column_is_visible(t, t->columns[i]) ? value_bytes(stats, t->columns[i]) : 0;
+    TRY(need_sizes(f, env));
+    struct measure m = {.arena = a,
+                        .router = env->router,
+                        .table = t,
+                        .choice = choice,
+                        .bytes = ARENA_ARRAY(a, double, t->n_indexes + 1)};
+    struct status *st = measure_table(f, &m);
+    *out = st == NULL ? datum_int(chosen_bytes(&m)) : DATUM_NULL;
+    if (status_is(st, STATUS_TIMEOUT) || status_is(st, STATUS_UNAVAILABLE)) {
+        status_free(st);
+        return fiber_check(f); /* The statement's own time may be over. */
     }
-    for (size_t i = 0; i < t->n_indexes; i++) {
-        *(index_is_visible(t, t->indexes[i]) ? &indexes : &rows) +=
-            index_weight(stats, t, t->indexes[i]);
-    }
-    double sum = rows + indexes;
-    for (size_t i = 0; i < t->n_indexes; i++) {
-        int64_t bytes = whole_pages((double)total * (index_weight(stats, t, t->indexes[i]) / sum));
-        out->indexes += index_is_visible(t, t->indexes[i]) ? bytes : 0;
-        out->one_index += t->indexes[i]->oid == index_oid ? bytes : 0;
-    }
-    out->rows = whole_pages((double)total * (rows / sum));
-    return NULL;
+    return st;
 }

@@ -9,6 +9,7 @@
 #include "session/identity.h"
 #include "sql/array.h"
 #include "stats/stats.h"
+#include "system_sizes.h"
 
 #include <math.h>
 
@@ -48,7 +49,12 @@ void put_class_size(struct row_maker *m, const Sherd__V1__TableDesc *t,
 {
     const struct table_stats *s =
         t != NULL && (ix == NULL || ix->where_sql[0] == '\0') ? shown(m, t).stats : NULL;
-    double bytes = s != NULL && ix == NULL ? s->stored->rows * shown_row_bytes(t, s) : 0;
+    enum { ENTRY_OVERHEAD = 12 }; /* the header of PostgreSQL's index tuple and its line pointer */
+    double bytes = 0;
+    if (s != NULL && (ix == NULL || !ix->inverted)) {
+        bytes = s->stored->rows *
+                (ix == NULL ? shown_row_bytes(t, s) : ENTRY_OVERHEAD + index_key_bytes(s, t, ix));
+    }
     put_int(m, (int64_t)fmin(ceil(bytes / PAGE_BYTES), INT32_MAX));
     put_float(m, s != NULL ? (float)s->stored->rows : -1);
 }

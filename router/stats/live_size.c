@@ -21,7 +21,6 @@ struct count {
     uint32_t owner;
     double bytes, keys;
     double page_keys; /* of the last page */
-    bool ends_at_first_key;
 };
 
 static struct status *bytes_of_page(struct arena *a, const struct count *x,
@@ -82,7 +81,7 @@ static struct status *add_range(struct fiber *f, struct count *x, const struct k
     SCOPED_BUF(from);
     struct reroute again = {0};
     buf_put_slice(&from, range->start);
-    while (from.len > 0 && !(x->ends_at_first_key && x->keys > 0)) {
+    while (from.len > 0) {
         struct status *st = add_page(f, x, &from, range->end);
         if (status_is(st, STATUS_MOVED)) {
             status_free(st);
@@ -128,13 +127,13 @@ struct status *live_size_of_rows(struct fiber *f, struct router *r, const Sherd_
     return NULL;
 }
 
-struct status *live_size_is_zero(struct fiber *f, struct router *r, const Sherd__V1__TableDesc *t,
-                                 bool *out)
+struct status *live_size_of_span(struct fiber *f, struct router *r, uint32_t table_id,
+                                 const struct key_span *span, double *out_keys, double *out_bytes)
 {
-    struct count x = {
-        .router = r, .fragment = {.table_id = t->id, .limit = -1}, .ends_at_first_key = true};
-    TRY(add_table(f, &x, t, 1));
-    *out = x.keys == 0;
+    struct count x = {.router = r, .fragment = {.table_id = table_id, .limit = -1}};
+    TRY(add_range(f, &x, span));
+    *out_keys = x.keys;
+    *out_bytes = x.bytes;
     return NULL;
 }
 

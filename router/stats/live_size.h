@@ -11,9 +11,10 @@ struct status *live_size_of(struct fiber *f, struct router *r, const Sherd__V1__
 /* The same for its rows alone, and their number. */
 struct status *live_size_of_rows(struct fiber *f, struct router *r, const Sherd__V1__TableDesc *t,
                                  uint64_t *out_rows, uint64_t *out_bytes) STATUS_MUST_CHECK;
-/* Whether it has no committed rows. The cost is one page of rows at most, and a call for each shard before it. */
-struct status *live_size_is_zero(struct fiber *f, struct router *r, const Sherd__V1__TableDesc *t,
-                                 bool *out) STATUS_MUST_CHECK;
+/* The same for a part of one index. */
+struct status *live_size_of_span(struct fiber *f, struct router *r, uint32_t table_id,
+                                 const struct key_span *span, double *out_keys,
+                                 double *out_bytes) STATUS_MUST_CHECK;
 
 struct progress;
 /* Gives a step that reads all rows of t its total. Fails only if the fiber is to stop. */

@@ -190,9 +190,22 @@ def indexes_have_a_part_of_the_size(c):
             key, narrow, rare, wide, terms = sizes = [int(value(w, f"SELECT pg_relation_size('{name}')"))
                                                       for name in ("sized_pkey", "narrow", "rare", "wide", "terms")]
             expect(all(size > 0 and size % 8192 == 0 for size in sizes), f"no whole pages: {sizes}")
-            return key <= narrow <= rare <= wide <= terms and key < terms
+            return rare < key <= narrow < wide < terms
         await_that(are_ranked, "the indexes are ranked by their entries")
         same(value(w, "SELECT pg_indexes_size('wide')"), "0")
+
+
+def neighbours_have_their_own_sizes(c):
+    with session(c.port) as w:
+        for name, rows in ("many", 40000), ("few", 400):
+            w.rows(f"CREATE TABLE {name} (id int PRIMARY KEY, word text); CREATE INDEX {name}_word ON {name} (word)")
+            w.rows(f"INSERT INTO {name} SELECT i, repeat(md5(i::text), 8) FROM generate_series(1, {rows}) i")
+            w.rows(f"ANALYZE {name}")
+        for name, rows in ("many", 40000), ("few", 400):
+            total, index, pages = map(int, w.rows(f"SELECT pg_relation_size('{name}', 'logical'), pg_relation_size(oid, 'logical'), relpages "
+                                                  f"FROM pg_class WHERE relname = '{name}_word'")[0])
+            for size in total - index, index, pages * 8192:  # A row and an entry each have the 256 bytes of the word.
+                expect(230 < size / rows < 400, f"{name} has {total} bytes, and its index {index} in {pages} pages")
 
 
 def new_rows_show_no_bloat(c):
@@ -284,7 +297,8 @@ def xml_is_bounded(c):
 
 CASES = (the_list_is_exact, names_of_users_go_first, databases_count_what_happens, privileges_are_the_callers, xml_reads_nothing_else,
          xml_is_bounded, gaps_name_a_way_out, small_shards_have_a_size, indexes_have_a_part_of_the_size, new_rows_show_no_bloat,
-         no_file_is_seen, newer_functions_have_postgresqls_results, an_xid_can_be_a_key)
+         neighbours_have_their_own_sizes, no_file_is_seen, newer_functions_have_postgresqls_results,
+         an_xid_can_be_a_key)
 
 if __name__ == "__main__":
     os.environ["SHERDD_SQL_SESSION_MEMORY_MB"] = "48"
