@@ -4,6 +4,7 @@
 #include "acl.h"
 #include "catalog/derived/closed_functions.h"
 #include "search_objects.h"
+#include "sql/spatial/reference.h"
 
 struct routine_uses *routine_uses_create(const struct plan_env *env, struct arena *a)
 {
@@ -65,6 +66,10 @@ static void add_once(struct arena *a, struct routine_right **list, uint32_t oid)
 
 void routine_uses_right(const struct plan_env *env, uint32_t oid)
 {
+    const struct func_def *built_in = env->routines != NULL ? func_by_id(oid) : NULL;
+    if (built_in != NULL) {
+        env->routines->reads_reference |= func_reads_reference(built_in);
+    }
     if (env->routines != NULL && !authority_is_super(env->authority)) {
         env->routines->nroutine_rights += oid >= OID_FIRST_OF_USERS;
         add_once(env->routines->arena, &env->routines->rights, oid);

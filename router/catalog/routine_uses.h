@@ -31,6 +31,7 @@ struct routine_uses {
     struct select_item *items;    /* with more rights: analyze/unread_columns.h */
     bool has_routines;            /* some name is that of a user's routine */
     int ncalls;                   /* calls of routines that were not inlined */
+    bool reads_reference;         /* a built-in function of it reads spatial_ref_sys */
     bool may_write;            /* one of them is VOLATILE, or has been seen to call one that is */
     bool has_inlined_reads;    /* an inlined PL/pgSQL body may read a setting */
     bool has_inlined_literals; /* one of an inlined body depends on formats or the time */

@@ -119,7 +119,7 @@ static void note_single_scan(struct plan *p)
     int n = count_scans(p->root, &repeated, &appends);
     bool is_single = p->write == NULL && p->nparts == 0 && !p->q->has_locks &&
                      !p->q->names_snapshot && p->q->nsubplans == 0 && p->routines->ncalls == 0 &&
-                     !repeated && n == 1;
+                     !p->routines->reads_reference && !repeated && n == 1;
     p->is_single_scan = is_single && !appends;
     p->is_single_append = is_single && appends;
 }

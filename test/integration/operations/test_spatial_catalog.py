@@ -2,6 +2,7 @@
 """The extension postgis with its table spatial_ref_sys: in transactions, copies, dumps and migrations. Needs root, because PostGIS runs as
 the user postgres.   test_spatial_catalog.py [--long] [CASE...]"""
 import argparse
+import concurrent.futures
 import functools
 import os
 import pathlib
@@ -16,7 +17,7 @@ from cluster import Cluster, query
 from migration import SOURCE_SETTINGS, Migration, source_with
 from operations.test_backup import one
 from postgres import Postgres
-from server import expect, expect_text, run_cases
+from server import await_that, expect, expect_text, run_cases
 
 # A system in which a point is at its longitude times 1000, plus an offset.
 OWN_SYSTEM = """INSERT INTO gis.spatial_ref_sys (srid, proj4text) VALUES ({},
@@ -135,6 +136,22 @@ def rows_are_validated(_pg, cluster):
     query(first, "DROP TABLE seen; DELETE FROM gis.spatial_ref_sys WHERE srid = 990005")
 
 
+def one_scan_has_one_snapshot(_pg, cluster):
+    """A point and its system change together, after a standalone query has read the point."""
+    reader, writer = (cluster.connect(database=shops(cluster)) for _ in range(2))
+    query(writer, f"CREATE TABLE spot AS SELECT 'SRID=4326;POINT(1 0)'::gis.geometry AS g, 990006 AS srid; {OWN_SYSTEM.format(990006, 0)}")
+    query(reader, "SET default_transaction_isolation = serializable; SET lock_timeout = '20s'")
+    query(writer, "SELECT pg_advisory_lock(990006)")
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        x = pool.submit(one, reader, "SELECT round(gis.st_x(gis.st_transform(g, srid + length(pg_advisory_xact_lock(srid)::text)))) FROM spot")
+        await_that(lambda: query(writer, "SELECT pid FROM pg_locks WHERE locktype = 'advisory' AND NOT granted"), "the query waits")
+        query(writer, f"""UPDATE spot SET g = 'SRID=4326;POINT(2 0)'; DELETE FROM gis.spatial_ref_sys WHERE srid = 990006;
+                          {OWN_SYSTEM.format(990006, 7)}""")
+        query(writer, "SELECT pg_advisory_unlock(990006)")
+        expect(x.result() in (1000, 2007), f"{x.result()} mixes two states")
+    query(writer, "DROP TABLE spot; DELETE FROM gis.spatial_ref_sys WHERE srid = 990006")
+
+
 def branches(_pg, cluster):
     for name, options, rows in ("branch", "", 2), ("empty", "SCHEMA_ONLY true", 0):
         query(cluster.connect(), f"CREATE DATABASE {name} TEMPLATE {shops(cluster)} {options}")
@@ -240,7 +257,7 @@ def other_libraries(_pg, cluster):
 
 
 def main():
-    short = [without_the_extension, rows_are_current, rows_are_validated, branches, plain_dumps]
+    short = [without_the_extension, rows_are_current, rows_are_validated, one_scan_has_one_snapshot, branches, plain_dumps]
     long = [custom_dumps, backups_and_copies, migration, other_libraries]
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--long", action="store_true")
