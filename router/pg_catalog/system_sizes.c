@@ -21,7 +21,7 @@ enum { LARGE_SHARD_BYTES = 64 << 20 }; /* Beyond this, the rows in memtables har
 struct table_size {
     uint32_t id, database_id;
     double on_disk; /* its equal shares */
-    bool is_heir;   /* It has the id of a dropped temporary table, whose bytes may still be there. */
+    bool is_heir; /* It has the id of a dropped temporary table, whose bytes may still be there. */
 };
 
 struct shard_size {
@@ -230,7 +230,8 @@ static bool add_piece(void *ctx, const struct shard_info *s)
     const struct table_sizes *z = m->router->table_sizes;
     struct piece p = m->next;
     p.shard.id = s->shard_id;
-    const struct shard_size *known = bsearch(&p.shard, z->shards, z->nshards, sizeof(*known), by_id);
+    const struct shard_size *known =
+        bsearch(&p.shard, z->shards, z->nshards, sizeof(*known), by_id);
     p.shard = known != NULL ? *known : p.shard;
     if (slice_cmp(s->start, p.span.start) > 0) {
         p.span.start = arena_copy(m->arena, s->start);

@@ -143,7 +143,8 @@ def one_scan_has_one_snapshot(_pg, cluster):
     query(reader, "SET default_transaction_isolation = serializable; SET lock_timeout = '20s'")
     query(writer, "SELECT pg_advisory_lock(990006)")
     with concurrent.futures.ThreadPoolExecutor() as pool:
-        x = pool.submit(one, reader, "SELECT round(gis.st_x(gis.st_transform(g, srid + length(pg_advisory_xact_lock(srid)::text)))) FROM spot")
+        x = pool.submit(one, reader,
+                        "SELECT round(gis.st_x(gis.st_transform(g, srid + length(pg_advisory_xact_lock(srid)::text)))) FROM spot")
         await_that(lambda: query(writer, "SELECT pid FROM pg_locks WHERE locktype = 'advisory' AND NOT granted"), "the query waits")
         query(writer, f"""UPDATE spot SET g = 'SRID=4326;POINT(2 0)'; DELETE FROM gis.spatial_ref_sys WHERE srid = 990006;
                           {OWN_SYSTEM.format(990006, 7)}""")

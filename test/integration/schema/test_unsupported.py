@@ -202,8 +202,8 @@ def neighbours_have_their_own_sizes(c):
             w.rows(f"INSERT INTO {name} SELECT i, repeat(md5(i::text), 8) FROM generate_series(1, {rows}) i")
             w.rows(f"ANALYZE {name}")
         for name, rows in ("many", 40000), ("few", 400):
-            total, index, pages = map(int, w.rows(f"SELECT pg_relation_size('{name}', 'logical'), pg_relation_size(oid, 'logical'), relpages "
-                                                  f"FROM pg_class WHERE relname = '{name}_word'")[0])
+            total, index, pages = map(int, w.rows(f"SELECT pg_relation_size('{name}', 'logical'), pg_relation_size(oid, 'logical'), "
+                                                  f"relpages FROM pg_class WHERE relname = '{name}_word'")[0])
             for size in total - index, index, pages * 8192:  # A row and an entry each have the 256 bytes of the word.
                 expect(230 < size / rows < 400, f"{name} has {total} bytes, and its index {index} in {pages} pages")
 
