@@ -10,9 +10,11 @@
 #include "analyze/index_value.h"
 #include "catalog/acl.h"
 #include "catalog/catalog_names.h"
+#include "catalog/extension.h"
 #include "catalog/extensions/reference_systems.h"
 #include "catalog/vector_index.h"
 #include "key_checks.h"
+#include "metadata/special_tables.h"
 #include "router_internal.h"
 #include "schema/read_only.h"
 
@@ -54,12 +56,33 @@ struct status *index_rows_repeat(const struct ddl *d, struct arena *a,
     return index_rows_make(&repeating, a, t, out);
 }
 
+/* A build does not record what it reads of spatial_ref_sys, so that must not change before the commit. */
+static struct status *lock_reference_systems(struct ddl *d, const struct plan_env *env,
+                                             const Sherd__V1__TableDesc *t)
+{
+    const Sherd__V1__ExtensionDesc *postgis = extension_desc(env, EXTENSION_POSTGIS);
+    bool may_read = t->index_code != NULL;
+    for (size_t i = 0; i < t->n_indexes; i++) {
+        may_read |= t->indexes[i]->spatial_libraries[0] != '\0';
+    }
+    const Sherd__V1__TableDesc *systems =
+        postgis != NULL && may_read && d->x != NULL && d->schema != NULL && !d->x->is_last
+            ? catalog_table(d->catalog, postgis->schema_id, slice_str(REFERENCE_TABLE))
+            : NULL;
+    return systems == NULL || schema_owns(d->schema, systems->id)
+               ? NULL
+               : schema_lock_tables(d->f, d->schema,
+                                    &(struct plan_dep){systems->id, systems->version, TABLE_SHARE},
+                                    1, false, d->tag);
+}
+
 struct status *index_rows_make(struct ddl *d, struct arena *a, const Sherd__V1__TableDesc *t,
                                struct index_rows **out)
 {
     struct index_rows *x = ARENA_NEW(a, struct index_rows);
     struct plan_env env;
     env_of(d, t, &env);
+    TRY(lock_reference_systems(d, &env, t));
     /* Release 0.6.0 stored the names inside a composite literal without their schemas. */
     uint32_t public = schema_oid_named(&env, "public");
     struct plan_env naming = env;
@@ -79,7 +102,8 @@ struct status *index_rows_make(struct ddl *d, struct arena *a, const Sherd__V1__
     } else if (!d->rebuilds_unasked) {
         env.authority =
             authority_exempt(authority_of_owner(OWNER_OF(d->catalog, t)), EXEMPT_SCHEMA_CHANGE);
-        env.authority = is_replica ? authority_exempt(env.authority, EXEMPT_REPLICA) : env.authority;
+        env.authority =
+            is_replica ? authority_exempt(env.authority, EXEMPT_REPLICA) : env.authority;
     }
     x->values = ARENA_ARRAY(a, const struct permitted *, t->n_columns + 1);
     x->wheres = ARENA_ARRAY(a, const struct permitted *, t->n_indexes + 1);
@@ -178,7 +202,8 @@ int index_rows_batch(const Sherd__V1__TableDesc *t, int usual)
 }
 
 static struct status *term_keys(const struct index_rows *x, const struct tree_reader *by,
-                                const Sherd__V1__IndexDesc *ix, struct datum *row, struct terms *out)
+                                const Sherd__V1__IndexDesc *ix, struct datum *row,
+                                struct terms *out)
 {
     bool has = true;
     TRY(index_rows_has(x, out->arena, ix, row, &has));

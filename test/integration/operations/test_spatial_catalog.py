@@ -153,6 +153,17 @@ def one_scan_has_one_snapshot(_pg, cluster):
     query(writer, "DROP TABLE spot; DELETE FROM gis.spatial_ref_sys WHERE srid = 990006")
 
 
+def index_builds_hold_their_systems(_pg, cluster):
+    builder, other = (cluster.connect(database=shops(cluster)) for _ in range(2))
+    query(other, f"CREATE TABLE spots AS SELECT 'SRID=4326;POINT(1 0)'::gis.geometry AS g; {OWN_SYSTEM.format(990007, 0)}")
+    query(builder, "BEGIN; CREATE INDEX ON spots (gis.st_x(gis.st_transform(g, 990007)))")
+    query(other, "SET lock_timeout = '50ms'")
+    refused(other, "DELETE FROM gis.spatial_ref_sys WHERE srid = 990007", "55P03")
+    query(builder, "COMMIT")
+    same([], query(other, "SELECT * FROM sherd_check('spots')"))
+    query(other, "RESET lock_timeout; DROP TABLE spots; DELETE FROM gis.spatial_ref_sys WHERE srid = 990007")
+
+
 def branches(_pg, cluster):
     for name, options, rows in ("branch", "", 2), ("empty", "SCHEMA_ONLY true", 0):
         query(cluster.connect(), f"CREATE DATABASE {name} TEMPLATE {shops(cluster)} {options}")
@@ -258,7 +269,8 @@ def other_libraries(_pg, cluster):
 
 
 def main():
-    short = [without_the_extension, rows_are_current, rows_are_validated, one_scan_has_one_snapshot, branches, plain_dumps]
+    short = [without_the_extension, rows_are_current, rows_are_validated, one_scan_has_one_snapshot,
+             index_builds_hold_their_systems, branches, plain_dumps]
     long = [custom_dumps, backups_and_copies, migration, other_libraries]
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--long", action="store_true")
