@@ -223,11 +223,11 @@ static void keep(struct plan *p, const struct effects *found)
     }
 }
 
-void effects_of_query(struct plan *p)
+struct status *effects_of_query(struct plan *p)
 {
     const struct query *q = p->q;
     struct effects found = effects_so_far(p);
-    found.late_joins = late_locks_mark(p->q);
+    TRY(late_locks_mark(p->q, &found.late_joins));
     if (q->has_late_locks) { /* The write and the read count as two calls that see each other. */
         found.ncalls += 2;
         found.has_unknown = true;
@@ -251,6 +251,7 @@ void effects_of_query(struct plan *p)
         }
     }
     keep(p, &found);
+    return NULL;
 }
 
 void effects_of_write(struct plan *p, const struct plan_write *w)

@@ -35,7 +35,7 @@ struct effects {
 };
 
 /* Sets p->effects from the query, which the planner has not rewritten yet. */
-void effects_of_query(struct plan *p);
+struct status *effects_of_query(struct plan *p) STATUS_MUST_CHECK;
 /* Adds the checks and triggers of a table that the plan writes. */
 void effects_of_write(struct plan *p, const struct plan_write *w);
 /* Adds expressions that are computed for each row, one after the other. Some may be NULL. */

@@ -342,7 +342,7 @@ static struct status *make(struct plan *p, struct analyzer *z, const PgQuery__No
     TRY(q->dml != NULL ? inline_triggers(z, q->dml) : NULL);
     TRY(params_known(q));
     select_items_blank(z);
-    effects_of_query(p);
+    TRY(effects_of_query(p));
     TRY(collate_groups(z));
     TRY(shared_results_decide(q));
     TRY(claims_find_nullable(q));

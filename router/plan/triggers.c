@@ -246,12 +246,19 @@ static bool has_logged_rows(const struct table_write *t)
     return has;
 }
 
+/* Without steps, an upsert reads all rows before it changes one, so a late lock would omit none. */
+static enum write_mode mode_in_plan(const struct plan *p, const struct plan_write *w)
+{
+    bool needs_steps = w->dml->conflict == CONFLICT_UPDATE && p->q->has_late_locks;
+    return needs_steps ? WRITE_STEPWISE : write_mode_of(w);
+}
+
 void plan_choose_write_mode(struct plan *p)
 {
     const struct plan_write *w = p->write;
-    p->write_mode = w != NULL ? write_mode_of(w) : WRITE_PLAIN;
+    p->write_mode = w != NULL ? mode_in_plan(p, w) : WRITE_PLAIN;
     for (int i = 0; i < p->nparts; i++) {
-        enum write_mode mode = write_mode_of(p->parts[i]);
+        enum write_mode mode = mode_in_plan(p, p->parts[i]);
         p->write_mode = mode > p->write_mode ? mode : p->write_mode;
     }
     if (w != NULL || p->nparts > 0) {

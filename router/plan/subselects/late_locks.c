@@ -3,6 +3,7 @@
 
 #include "analyze/rel_facts.h"
 #include "plan/effects.h"
+#include "sql/join.h"
 
 #include <limits.h>
 
@@ -17,6 +18,8 @@ struct walk {
     const struct late_join *joins;
     bool is_read_whole;   /* by a write, before that changes a row */
     bool is_for_next_row; /* Only what a write computes again for each row is visited. */
+    bool is_in_join;      /* in a condition, which a join tests for many rows at once */
+    bool is_refused;
 };
 
 static void visit(struct walk *w, struct rel *r);
@@ -36,6 +39,7 @@ static void mark_tables(struct walk *w, struct rel *r)
                 w->joins = j;
             }
         }
+        w->is_refused |= is_read && w->is_in_join && is_kin(r->table, w->write->table);
         w->q->has_late_locks |= r->is_locked_late;
         mark_tables(w, r->right);
     }
@@ -53,6 +57,50 @@ static void visit_expr(void *walk, const struct expr *e)
     }
 }
 
+/* Whether only the join can test the condition, and not one of its sides. */
+static bool stays_in_join(const struct rel *join, const struct expr *e)
+{
+    bool left = expr_uses(e, join->left->nvars, join->left->vars);
+    bool right = expr_uses(e, join->right->nvars, join->right->vars);
+    return (left && (right || join_gives_unmatched(join->join, true))) ||
+           (right && join_gives_unmatched(join->join, false));
+}
+
+static void visit_join_cond(struct walk *w, const struct rel *join, const struct expr *e)
+{
+    if (e->kind == EXPR_AND) {
+        for (int i = 0; i < e->nargs; i++) {
+            visit_join_cond(w, join, e->args[i]);
+        }
+    } else if (stays_in_join(join, e)) {
+        w->is_in_join = true;
+        visit_expr(w, e);
+        w->is_in_join = false;
+    }
+}
+
+/* What the input of a write computes again for each row. A write that joins its target may read the
+ * other side of that join first, as a hash join does in PostgreSQL. An INSERT has no such join. */
+static void visit_repeated(struct walk *w, const struct rel *r)
+{
+    for (; r != NULL && r->kind != REL_SORT && r->naggs == 0; r = r->left) {
+        if (r->kind != REL_JOIN) {
+            rel_exprs(r, visit_expr, w);
+        }
+        for (int i = 0; r->kind == REL_JOIN && i < r->nconds; i++) {
+            visit_join_cond(w, r, r->conds[i]);
+        }
+        if (r->kind == REL_JOIN && w->write->tag != PLAN_INSERT) {
+            return;
+        }
+        if (r->is_lateral) {
+            visit(w, r->right);
+        } else {
+            visit_repeated(w, r->right);
+        }
+    }
+}
+
 /* c is NULL for the statement's own write. */
 static void visit_write(struct walk *w, const struct dml *d, const struct cte *c)
 {
@@ -64,15 +112,14 @@ static void visit_write(struct walk *w, const struct dml *d, const struct cte *c
     if (d->tag != PLAN_INSERT || d->conflict == CONFLICT_UPDATE) {
         w->begun_as[w->nbegun] = c;
         w->begun[w->nbegun++] = d;
+        w->is_for_next_row = true;
+        visit_repeated(w, d->block.rel);
+        w->is_for_next_row = false;
     }
-    w->is_for_next_row = true;
-    for (const struct rel *r = d->block.rel; r != NULL && r->kind != REL_JOIN; r = r->left) {
-        rel_exprs(r, visit_expr, w);
-    }
-    w->is_for_next_row = false;
     write_exprs(d, visit_expr, w);
     around.nbegun = w->nbegun;
     around.joins = w->joins;
+    around.is_refused = w->is_refused;
     *w = around;
 }
 
@@ -124,7 +171,7 @@ static void visit(struct walk *w, struct rel *r)
     w->is_read_whole = is_read_whole;
 }
 
-const struct late_join *late_locks_mark(struct query *q)
+struct status *late_locks_mark(struct query *q, const struct late_join **out)
 {
     bool writes = q->dml != NULL;
     for (int i = 0; i < q->nctes; i++) {
@@ -147,5 +194,13 @@ const struct late_join *late_locks_mark(struct query *q)
             visit_cte(&w, q->ctes[i]);
         }
     }
-    return w.joins;
+    if (w.is_refused) {
+        return status_hint(
+            status_sql(INVALID, "0A000",
+                       "a correlated sub-select in a join condition cannot lock rows of the table "
+                       "that MERGE or ON CONFLICT DO UPDATE changes"),
+            "Lock the rows in an earlier statement, and remove the locking clause.");
+    }
+    *out = w.joins;
+    return NULL;
 }

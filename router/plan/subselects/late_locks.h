@@ -20,7 +20,8 @@ struct late_join {
     const struct cte *write;
 };
 
-/* Sets `is_locked_late` of tables, and `has_late_locks`. The planner has not rewritten q yet. */
-const struct late_join *late_locks_mark(struct query *q);
+/* Sets `is_locked_late` of tables, and `has_late_locks`. The planner has not rewritten q yet.
+ * Refuses a late read in a join condition. Leaves *out alone if nothing can be late. */
+struct status *late_locks_mark(struct query *q, const struct late_join **out) STATUS_MUST_CHECK;
 
 #endif

@@ -187,3 +187,9 @@ WITH l AS (SELECT * FROM acct FOR SHARE), d AS (INSERT INTO drawn TABLE l) DELET
 TRUNCATE acct; INSERT INTO acct SELECT g, g FROM generate_series(1, 3) g; UPDATE acct SET v = (SELECT v FROM acct b WHERE b.id = acct.id - 1 FOR UPDATE) RETURNING *
 WITH u AS (UPDATE acct SET v = 5 WHERE id = 2 RETURNING id), l AS (SELECT * FROM acct WHERE id = 2 FOR UPDATE) SELECT * FROM u LEFT JOIN l USING (id)
 WITH u AS (UPDATE acct SET v = 6 WHERE id = 2 RETURNING id), l AS (SELECT * FROM acct WHERE id = 2 FOR UPDATE) SELECT * FROM u, l
+-- So does one in the input of an upsert.
+TRUNCATE acct; INSERT INTO acct VALUES (1, 10), (2, 20)
+INSERT INTO acct SELECT g, (SELECT v FROM acct WHERE id = 3 - g FOR UPDATE) FROM generate_series(1, 2) g ON CONFLICT (id) DO UPDATE SET v = excluded.v RETURNING *
+INSERT INTO acct SELECT g, l.v FROM generate_series(1, 2) g, LATERAL (SELECT v FROM acct WHERE id = 3 - g FOR SHARE) l ON CONFLICT (id) DO UPDATE SET v = excluded.v RETURNING *
+-- In a join condition, it omits the row or is refused.
+UPDATE acct SET v = 1; DO $$ BEGIN MERGE INTO acct a USING generate_series(1, 2) g ON a.id = g AND (SELECT v FROM acct b WHERE b.id = 3 - 2 * g + a.id FOR UPDATE) > 0 WHEN MATCHED THEN UPDATE SET v = 0; ASSERT (SELECT count(*) FROM acct WHERE v = 0) = 1; EXCEPTION WHEN feature_not_supported THEN NULL; END $$
