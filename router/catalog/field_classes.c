@@ -28,6 +28,7 @@ static const struct message_classes messages[] = {
       {FIELD_TYPE, "type collation domain"},
       {FIELD_SQL, "default_sql generated_sql"},
       {FIELD_ENCODED, "missing"},
+      {FIELD_STORAGE, "rules"},
       {FIELD_PLAIN, "ordinal name typmod not_null has_default has_missing dropped "
                     "is_only_inherited options storage compression statistics attnum identity "
                     "is_virtual unicode_text compares_by_operator is_declared_virtual "
@@ -39,7 +40,7 @@ static const struct message_classes messages[] = {
       {FIELD_SQL, "where_sql"},
       {FIELD_LOCAL_TIME, "usable_from"},
       {FIELD_STORAGE, "index_id icu_major stemmer spatial_libraries vector_tree is_covering "
-                      "is_colocated"},
+                      "is_colocated rules"},
       {FIELD_PLAIN, "name unique primary columns state options is_clustered is_replica_identity "
                     "method inverted is_incomplete exclude_method unicode_text constraint "
                     "compares_by_operator without_overlaps "
@@ -54,10 +55,10 @@ static const struct message_classes messages[] = {
      {{FIELD_OWN_ID, "oid"},
       {FIELD_REFERENCE, "ref_table_id parent_oid"},
       {FIELD_SQL, "check_sql"},
-      {FIELD_STORAGE, "ref_index_id"},
+      {FIELD_STORAGE, "ref_index_id rules"},
       {FIELD_PLAIN, "name kind ordinals ref_ordinals on_delete on_update validated no_inherit "
                     "is_only_inherited match_full deferral set_ordinals not_enforced"}}},
-    {MESSAGE(partition_key), {{FIELD_PLAIN, "strategy columns"}}},
+    {MESSAGE(partition_key), {{FIELD_STORAGE, "rules"}, {FIELD_PLAIN, "strategy columns"}}},
     {MESSAGE(partition_column),
      {{FIELD_TYPE, "type collation"},
       {FIELD_SQL, "sql"},

@@ -48,6 +48,7 @@
     X(ROLE_IDS, 13, "referring to a role by its id")                                               \
     X(CLEARED_FIELDS, 13, "removing a dropped field from stored values")                           \
     X(CATALOG_SNAPSHOTS, 13, "reading the catalog as of a snapshot")                               \
+    X(RULE_SETS, 13, "time zones and mathematics that do not depend on the host")                  \
     X(CID, 13, "the type cid")                                                                     \
     X(ROW_TYPE_RIGHTS, 13, "a privilege on the row type of a table")
 

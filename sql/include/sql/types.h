@@ -173,6 +173,7 @@ struct type_io {
     const struct type_names *names; /* NULL: numbers only */
     void *names_ctx;
     const struct zone *zone; /* NULL: UTC */
+    const struct zone_set *zones; /* in which names are looked up; NULL: the node's newest */
     int64_t now_us;          /* 'now', 'today' ...: since 2000-01-01; 0: those words are 0A000 */
     bool *reads_now;         /* is set when one of them is read; or NULL */
     uint8_t date_style, date_order, interval_style;
