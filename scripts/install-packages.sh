@@ -13,7 +13,7 @@ build=(build-essential ninja-build pkg-config ccache mold file protobuf-compiler
        libboost-context-dev libyaml-dev libssl-dev openssl libgmp-dev libpcre2-dev libmicrohttpd-dev
        zlib1g-dev libzstd-dev libcurl4-openssl-dev libcrypt-dev libexpat1-dev libxml2-dev liblzma-dev libpq-dev
        libedit-dev libldap-dev uthash-dev libxxhash-dev liblz4-dev libisal-dev libcmocka-dev libjemalloc-dev libjs-chart.js
-       libcjose-dev libjansson-dev libsqlite3-0 python3 tzdata)
+       libcjose-dev libjansson-dev libmpfr-dev libsqlite3-0 python3 tzdata)
 quick_tests=(postgresql-client python3-psycopg2 python3-psycopg python3-grpcio python3-protobuf)
 docs=(mkdocs python3-psycopg2)
 tests=(ansible-core haproxy iproute2 nftables python3-asyncpg python3-cryptography slapd sysbench zsh

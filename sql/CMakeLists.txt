@@ -21,6 +21,12 @@ sherd_library(sql
 add_dependencies(sherd_sql absent_tiff absent_curl-gnutls) # spatial/library.c loads them.
 target_compile_definitions(sherd_sql PRIVATE SHERD_CLIENT_CODE=1) # docs/operating/faults.md, "Internal errors"
 
+# These define sin() and its kin for the whole program (sql/exact_math.h). Link-time optimization could drop a definition before the
+# compiler makes a call of it.
+target_link_libraries(sherd_sql PRIVATE PkgConfig::MPFR)
+set_source_files_properties(numeric/exact_math.c PROPERTIES COMPILE_OPTIONS "-fno-builtin;-fno-lto")
+set_source_files_properties(numeric/estimates.c PROPERTIES COMPILE_OPTIONS "-O2;-ffp-contract=off;-fno-math-errno")
+
 # The loops over the elements of vectors are vectorized by the compiler, so they are optimized in every build. With AVX-512 it
 # would also fuse multiplications and additions, and results would then depend on the processor.
 set_source_files_properties(vector/codes.c vector/kernels.c vector/train.c vector/tree.c vector/value.c

@@ -9,3 +9,4 @@ sherd_test(test_sql_composite SOURCES test_composite.c LINK sherd::sql PRIVATE_I
 include(${CMAKE_CURRENT_LIST_DIR}/expr_tests.cmake OPTIONAL)
 sherd_test(test_sql_spatial SOURCES test_spatial.c LINK sherd::sql m PRIVATE_INCLUDE ${CMAKE_SOURCE_DIR}/sql)
 sherd_test(test_sql_vector SOURCES test_vector.c LINK sherd::sql m PRIVATE_INCLUDE ${CMAKE_SOURCE_DIR}/sql)
+sherd_test(test_sql_exact_math SOURCES test_exact_math.c LINK sherd::sql PkgConfig::MPFR m PRIVATE_INCLUDE ${CMAKE_SOURCE_DIR}/sql)

@@ -13,6 +13,7 @@ sherd_packages:
   - libjansson4
   - liblz4-1
   - libmicrohttpd12
+  - libmpfr6
   - libpcre2-8-0
   - libexpat1
   - libpq5
