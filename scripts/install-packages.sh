@@ -10,7 +10,7 @@ set -euo pipefail
 
 build=(build-essential ninja-build pkg-config ccache mold file protobuf-compiler protobuf-c-compiler
        libgrpc-dev libprotobuf-c-dev libuv1-dev libleveldb-dev libsnappy-dev
-       libboost-context-dev libyaml-dev libssl-dev openssl libgmp-dev libpcre2-dev libmicrohttpd-dev
+       libboost-context-dev libyaml-dev libssl-dev openssl libgmp-dev libmicrohttpd-dev
        zlib1g-dev libzstd-dev libcurl4-openssl-dev libcrypt-dev libexpat1-dev libxml2-dev liblzma-dev libpq-dev
        libedit-dev libldap-dev uthash-dev libxxhash-dev liblz4-dev libisal-dev libcmocka-dev libjemalloc-dev libjs-chart.js
        libcjose-dev libjansson-dev libmpfr-dev libsqlite3-0 python3 tzdata)

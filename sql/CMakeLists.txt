@@ -15,7 +15,7 @@ set_source_files_properties(spatial/library.c PROPERTIES COMPILE_DEFINITIONS "SY
 sherd_library(sql
   SOURCES ${SQL_SOURCES}
   LINK sherd::base
-  PRIVATE_LINK PkgConfig::EXPAT PkgConfig::GMP PkgConfig::XXHASH PkgConfig::PCRE2 PkgConfig::OPENSSL m
+  PRIVATE_LINK PkgConfig::EXPAT PkgConfig::GMP PkgConfig::XXHASH PkgConfig::OPENSSL m
                PkgConfig::ZLIB PkgConfig::CRYPT PkgConfig::XML sherd_ext_stemmer PkgConfig::ICU
 )
 add_dependencies(sherd_sql absent_tiff absent_curl-gnutls) # spatial/library.c loads them.

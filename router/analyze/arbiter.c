@@ -21,16 +21,14 @@ struct target {
     struct expr *where;
 };
 
-/* An expression of an index as this statement would write it. An index with the legacy text rules is
- * an arbiter all the same. */
+/* An expression of an index as this statement would write it. */
 static struct status *as_in_statement(struct analyzer *z, const Sherd__V1__TableDesc *t,
                                       const char *sql, struct expr **out)
 {
     struct plan_env own = *z->env; /* The text is no part of the statement's. */
     own.literals = NULL;
     own.trace = NULL;
-    /* In parentheses, it is not recognized as the text of the index. */
-    return analyze_table_pattern(z->f, &own, t, arena_printf(z->a, "(%s)", sql), z->a, out);
+    return analyze_table_pattern(z->f, &own, t, sql, z->a, out);
 }
 
 static bool equates_alike(const char *named, const Sherd__V1__IndexColumn *key)

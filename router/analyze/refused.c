@@ -39,9 +39,7 @@ static bool takes_pattern(const struct expr *e)
 {
     const struct func_def *f = e->func;
     return f != NULL && f->routine_id == 0 && e->nargs >= 2 && e->args[0]->type != TYPE_JSONB &&
-           (e->kind == EXPR_CALL || e->kind == EXPR_ANY_ARRAY) &&
-           func_with_regex_rules(f, REGEX_RULES_UNICODE) !=
-               func_with_regex_rules(f, REGEX_RULES_ASCII);
+           (e->kind == EXPR_CALL || e->kind == EXPR_ANY_ARRAY) && func_runs_pattern(f);
 }
 
 /* Makes the call on an empty text, so that the function itself reads its flags. */

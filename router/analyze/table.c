@@ -11,7 +11,6 @@
 #include "catalog/collation.h"
 #include "catalog/partition.h"
 #include "catalog/routine_uses.h"
-#include "catalog/text_rules.h"
 #include "session_formats.h"
 #include "sql/codec.h"
 #include "sql/sql_json.h"
@@ -217,7 +216,6 @@ static struct status *analyze_text(struct fiber *f, const struct plan_env *env,
     struct type_io io = follows_session ? session_formats_io(env) : catalog_io(env);
     struct plan_env plain = *env;
     plain.io = &io;
-    table_expr_set_rules(&plain, table, sql);
     plain.is_stored_text = true;
     plain.is_key = text_is_key(env->catalog, table, sql);
     struct type_names unjudged;
@@ -279,11 +277,6 @@ static struct status *inspect_text(struct fiber *f, const struct plan_env *env,
     calling.avoids_inlining |= is_sealed;
     TRY(analyze_text(f, &calling, table, sql, follows_session, a, out));
     if (is_sealed) {
-        table_expr_set_rules(&calling, table, sql);
-        if (holder != table && partition_is_within(env->catalog, table, holder->id)) {
-            /* The constraint of a partition is made of the keys above it. */
-            calling.is_legacy_comparison = !holder->partition_key->columns[0]->compares_by_operator;
-        }
         index_code_seal(&calling, a, holder, out);
     }
     if (expr_is_stable(*out) && is_materialized(table, sql)) {

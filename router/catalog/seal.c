@@ -22,7 +22,6 @@ struct seal *seal_create(const struct plan_env *env, struct arena *a, const Sher
                           .database_id = t->database_id,
                           .owner = OWNER_OF(env->catalog, t),
                           .writer = env->authority,
-                          .is_legacy_comparison = env->is_legacy_comparison,
                           .nsettings = t->index_code->n_settings};
     seal->settings = ARENA_ARRAY(a, const char *, seal->nsettings + 1);
     for (size_t i = 0; i < seal->nsettings; i++) {

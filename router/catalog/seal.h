@@ -11,10 +11,9 @@ struct seal {
     uint32_t database_id;
     uint32_t owner; /* of the table; the calls run with the privileges of that role */
     size_t nsettings;
-    const char **settings;     /* IndexCode.settings */
-    struct list idle;          /* private sessions that no call is using */
-    bool is_legacy_comparison; /* as in the plan_env of the key */
-    struct authority writer;   /* that needs the key */
+    const char **settings;   /* IndexCode.settings */
+    struct list idle;        /* private sessions that no call is using */
+    struct authority writer; /* that needs the key */
 };
 
 /* session/routine/sealed.c implements these, and router_hooks.c fills them in. */

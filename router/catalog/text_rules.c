@@ -6,66 +6,6 @@
 #include "base/scoped.h"
 #include "sql/expr.h"
 
-/* Looks for the stored expression that is `sql`. */
-struct rules_search {
-    const char *sql;
-    bool is_found;     /* by its address */
-    bool has_namesake; /* one has the same text */
-    bool is_legacy, is_legacy_comparison;
-};
-
-static void consider(struct rules_search *s, const char *sql, bool is_legacy,
-                     bool is_legacy_comparison)
-{
-    if (s->is_found || sql == NULL || sql[0] != s->sql[0]) {
-        return;
-    }
-    s->is_found = sql == s->sql;
-    if (s->is_found || (!s->has_namesake && strcmp(sql, s->sql) == 0)) {
-        s->has_namesake = true;
-        s->is_legacy = is_legacy;
-        s->is_legacy_comparison = is_legacy_comparison;
-    }
-}
-
-static void consider_partition_keys(struct rules_search *s, const struct catalog *c,
-                                    const Sherd__V1__TableDesc *t)
-{
-    if (t == NULL || t->partition_key == NULL) {
-        return;
-    }
-    for (size_t i = 0; i < t->partition_key->n_columns; i++) {
-        const Sherd__V1__PartitionColumn *key = t->partition_key->columns[i];
-        consider(s, key->sql, !key->unicode_text, !key->compares_by_operator);
-    }
-    for (size_t i = 0; i < t->n_partitions && !s->is_found && c != NULL; i++) {
-        consider_partition_keys(s, c, catalog_table_by_id(c, t->partitions[i]));
-    }
-}
-
-/* If the address is unknown, the text comes from another copy of the descriptor. */
-void table_expr_set_rules(struct plan_env *env, const Sherd__V1__TableDesc *t, const char *sql)
-{
-    struct rules_search s = {.sql = sql, .is_legacy = env->is_legacy_text};
-    for (size_t i = 0; i < t->n_columns; i++) {
-        const Sherd__V1__ColumnDesc *c = t->columns[i];
-        consider(&s, c->generated_sql, !c->unicode_text, c->is_virtual && !c->compares_by_operator);
-    }
-    for (size_t i = 0; i < t->n_indexes; i++) {
-        const Sherd__V1__IndexDesc *ix = t->indexes[i];
-        consider(&s, ix->where_sql, !ix->unicode_text, !ix->compares_by_operator);
-    }
-    for (size_t i = 0; i < t->n_constraints; i++) {
-        consider(&s, t->constraints[i]->check_sql, env->is_legacy_text, false);
-    }
-    for (size_t i = 0; i < t->n_columns; i++) {
-        consider(&s, t->columns[i]->default_sql, env->is_legacy_text, false);
-    }
-    consider_partition_keys(&s, env->catalog, t);
-    env->is_legacy_text = s.is_legacy;
-    env->is_legacy_comparison = s.is_legacy_comparison;
-}
-
 bool database_has_ascii_search(const Sherd__V1__DatabaseDesc *db)
 {
     return db != NULL && db->locales != NULL && db->locales->has_ascii_search;

@@ -213,9 +213,7 @@ struct status *partition_function(struct exec *x, const struct func_def *fn,
             is_table && table_is_partitioned(r.table) ? key_definition(&x->env, a, r.table) : NULL;
         break;
     case CONSTRAINTDEF: {
-        struct plan_env shown = x->env;
-        shown.is_legacy_text = shown.is_legacy_comparison = true; /* keys are shown as they were declared */
-        TRY(is_table ? partition_constraint(&shown, a, r.table, &text) : NULL);
+        TRY(is_table ? partition_constraint(&x->env, a, r.table, &text) : NULL);
         text = text != NULL ? print_test(&x->env, a, r.table, text, false) : NULL;
         break;
     }

@@ -4,12 +4,10 @@
 #include "analyze/analyze.h"
 #include "analyze/execute_right.h"
 #include "analyze/routine/index_code.h"
-#include "analyze/routine/key_rules.h"
 #include "analyze/uncleared_keys.h"
 #include "catalog/acl.h"
 #include "catalog/collation.h"
 #include "simplify.h"
-#include "sql/legacy_keys.h"
 
 /* ---- expressions of descriptors, for the planner ---- */
 
@@ -62,13 +60,7 @@ const struct expr *index_expr(struct planner *p, const struct rel *table, const 
     if (!status_consume(st)) {
         struct to_vars t = {.a = p->a, .table = table};
         e = expr_map(p->a, e, column_to_var, &t);
-        /* An inlined body shows which collations it uses, but a call does not. */
-        bool may_differ =
-            expr_calls_routine(e) && key_ignores_collations(env.catalog, table->table, sql);
-        k->e = t.is_lost || may_differ ? NULL : e;
-        if (k->e != NULL && expr_calls_routine(e)) {
-            key_warn_of_old_routines(p->env, table->table, sql);
-        }
+        k->e = t.is_lost ? NULL : e;
     }
     return k->e;
 }
@@ -109,54 +101,4 @@ bool index_expr_is(struct planner *p, const struct rel *table, uint32_t ordinal,
     bool is_same = expr_equal(e, own);
     p->wants_values |= !is_same && expr_fits(e, own);
     return is_same;
-}
-
-/* Whether e is the Unicode twin of the call `own`, with the same argument. */
-static bool is_unicode_twin(const struct expr *e, const struct expr *own)
-{
-    return e->kind == EXPR_CALL && e->func == func_with_text_rules(own->func, false) &&
-           expr_equal(e->args[0], own->args[0]);
-}
-
-/* The values that `cond` finds the twin of `own` equal to, as a text[]; or NULL. */
-static struct expr *twin_values(struct planner *p, const struct expr *cond, const struct expr *own)
-{
-    bool is_equality = cond->func != NULL && cond->func->op != NULL && cond->nargs == 2 &&
-                       strcmp(cond->func->op, "=") == 0;
-    if (cond->negate || !(is_equality || cond->kind == EXPR_IN)) {
-        return NULL;
-    }
-    bool is_right = cond->kind == EXPR_CALL && is_unicode_twin(cond->args[1], own);
-    if (!is_right && !is_unicode_twin(cond->args[0], own)) {
-        return NULL;
-    }
-    struct expr **values = is_right ? cond->args : cond->args + 1;
-    if (cond->kind == EXPR_ANY_ARRAY) {
-        return values[0]->type == TYPE_TEXT_ARRAY ? values[0] : NULL;
-    }
-    if (cond->kind == EXPR_SUBPLAN || values[0]->type != TYPE_TEXT) {
-        return NULL;
-    }
-    struct expr *array = expr_bool(p->a, EXPR_ARRAY, cond->nargs - 1, values);
-    array->type = TYPE_TEXT_ARRAY;
-    return array;
-}
-
-struct expr *index_legacy_keys(struct planner *p, const struct rel *table, uint32_t ordinal,
-                               const struct expr *cond)
-{
-    const Sherd__V1__ColumnDesc *c = table->table->columns[ordinal];
-    const struct expr *own = c->unicode_text ? NULL : index_expr(p, table, c->generated_sql);
-    if (own == NULL || own->kind != EXPR_CALL) {
-        return NULL;
-    }
-    const struct func_def *keys = legacy_keys_function(func_with_text_rules(own->func, false));
-    struct expr *values =
-        keys != NULL && own->func->is_legacy_text ? twin_values(p, cond, own) : NULL;
-    if (values == NULL) {
-        return NULL;
-    }
-    struct expr **args = ARENA_NEW(p->a, struct expr *);
-    args[0] = values;
-    return expr_call(p->a, keys, TYPE_TEXT_ARRAY, 1, args);
 }

@@ -23,10 +23,4 @@ bool index_has_rows(struct planner *p, const struct rel *table, const Sherd__V1_
 bool index_expr_is(struct planner *p, const struct rel *table, uint32_t ordinal,
                    const struct expr *e);
 
-/* If the virtual column is the legacy lower() or upper() and `cond` compares the Unicode one with
- * values: the index keys to scan (sql/legacy_keys.h), as an array. Otherwise NULL. The rows that are
- * found must still be checked against `cond`. */
-struct expr *index_legacy_keys(struct planner *p, const struct rel *table, uint32_t ordinal,
-                               const struct expr *cond);
-
 #endif

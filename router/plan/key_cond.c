@@ -472,28 +472,6 @@ static struct key_cond *of_boolean(const struct derivation *d, const struct expr
     return compared(d, subject, NULL, leaf);
 }
 
-static struct key_cond *of_legacy_text(const struct derivation *d, struct key_cond leaf)
-{
-    for (int i = 0; i < d->key->ncolumns && !leaf.is_negated; i++) {
-        const struct key_part *part = &d->key->parts[i];
-        struct expr *keys =
-            part->expr != NULL && part->ordinal >= 0
-                ? index_legacy_keys(d->key->p, d->key->table, (uint32_t)part->ordinal, leaf.source)
-                : NULL;
-        if (keys != NULL && is_value(d, keys)) {
-            leaf.kind = KEY_LEGACY;
-            leaf.column = i;
-            leaf.accepts = KEY_EQUAL;
-            leaf.is_array = true;
-            leaf.nvalues = 1;
-            leaf.values = one_value(d, keys);
-            leaf.value_type = TYPE_TEXT;
-            return leaf_new(d, leaf);
-        }
-    }
-    return NULL;
-}
-
 /* ---- conditions ---- */
 
 static struct key_cond *derive(struct derivation d, const struct expr *e, bool is_negated);
@@ -563,8 +541,7 @@ static struct key_cond *derive(struct derivation d, const struct expr *e, bool i
     }
     const struct key_cond leaf = {.kind = KEY_COMPARE, .source = e, .is_negated = is_negated};
     struct key_cond *c = of_boolean(&d, e, !is_negated, KEY_EQUAL, leaf);
-    c = c != NULL ? c : of_kind(d, e, leaf);
-    return c != NULL ? c : of_legacy_text(&d, leaf);
+    return c != NULL ? c : of_kind(d, e, leaf);
 }
 
 struct key_cond *key_cond_of(const struct key_desc *key, const struct expr *e)

@@ -21,7 +21,6 @@ enum key_cond_kind {
     KEY_OR,
     KEY_COMPARE, /* the column is compared with values, or tested for NULL */
     KEY_PATTERN, /* the column begins with the fixed prefix of a pattern */
-    KEY_LEGACY,  /* the column has one of the keys in an array (index_use.h); NULL stands for all */
     KEY_RECORD,  /* the leading columns together are compared with a record, or an array of them */
     KEY_GATE,    /* a condition that does not depend on the row, such as $1 IS NULL */
 };

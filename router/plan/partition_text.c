@@ -8,7 +8,6 @@
 #include "analyze/analyze.h"
 #include "base/scoped.h"
 #include "catalog/collation.h"
-#include "catalog/text_rules.h"
 #include "sql/collator.h"
 
 struct text {
@@ -94,12 +93,9 @@ static void put_joint(struct text *x, const char *word)
     }
 }
 
-/* A key's expression keeps the text rules by which rows were routed. */
 static void put_key(struct text *x, size_t column)
 {
-    const Sherd__V1__PartitionColumn *c = x->key->columns[column];
-    bool differs = c->attnum == 0 && !c->unicode_text && !x->env->is_legacy_text;
-    buf_printf(&x->b, "%s(%s)", differs ? LEGACY_TEXT_CALL : "", c->sql);
+    buf_printf(&x->b, "(%s)", x->key->columns[column]->sql);
 }
 
 static void put_term(struct text *x, size_t column, const char *op, const struct bound_value *v)
@@ -246,14 +242,6 @@ struct status *bound_condition(const struct plan_env *env, struct arena *a,
         buf_put_u8(&x.b, ')');
     }
     *out = text_end(a, &x.b);
-    bool may_differ = false;
-    for (size_t i = 0; i < x.key->n_columns; i++) {
-        const Sherd__V1__PartitionColumn *c = x.key->columns[i];
-        may_differ |= !c->compares_by_operator && (c->attnum == 0 || collator_orders_within(c->type));
-    }
-    if (may_differ && !env->is_legacy_comparison && *out != NULL && **out != '\0') {
-        *out = arena_printf(a, LEGACY_COMPARISON_CALL "(%s)", *out); /* as rows are routed */
-    }
     return NULL;
 }
 

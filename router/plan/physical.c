@@ -33,7 +33,6 @@
 #include "shard_work.h"
 #include "sql/text/casefold.h"
 #include "sql/collator.h"
-#include "sql/text/regex_rules.h"
 #include "analyze/expr/row_collation.h"
 
 static struct status *build(struct planner *p, struct rel *r, struct order_wish *wish,

@@ -11,15 +11,14 @@
 #include "analyze/analyze.h"
 #include "analyze/execute_right.h"
 #include "analyze/expr/domain.h"
+#include "analyze/expr/old_rules.h"
 #include "analyze/expr/role_constant.h"
-#include "analyze/expr/row_collation.h"
 #include "analyze/index_value.h"
 #include "analyze/partition_tree.h"
 #include "analyze/refused.h"
 #include "analyze/rel_facts.h"
 #include "analyze/rights.h"
 #include "analyze/routine/index_code.h"
-#include "analyze/routine/key_rules.h"
 #include "analyze/session_formats.h"
 #include "analyze/uncleared_keys.h"
 #include "analyze/view.h"
@@ -28,7 +27,6 @@
 #include "catalog/derived/not_null.h"
 #include "catalog/partition.h"
 #include "catalog/publication.h"
-#include "catalog/text_rules.h"
 #include "schema/read_only.h"
 #include "sql/collator.h"
 #include "triggers.h"
@@ -39,19 +37,6 @@ static bool equates_as_column(const Sherd__V1__TableDesc *t, const Sherd__V1__In
     uint32_t own = t->columns[key->ordinal]->collation;
     return key->collation == 0 || key->collation == own ||
            (!locale_is_nondeterministic(key->locale) && !type_is_user(own));
-}
-
-/* Whether the key of a row is older than a nondeterministic collation that applies to its fields. */
-static bool ignores_fields(const struct catalog *cat, const Sherd__V1__TableDesc *t,
-                           const Sherd__V1__IndexColumn *key)
-{
-    type_oid type = t->columns[key->ordinal]->type;
-    if (!collator_orders_within(type)) {
-        return false;
-    }
-    SCOPED_ARENA(a);
-    const char *locale = row_type_equates_by(cat, a, type);
-    return locale != NULL && strcmp(locale, key->locale) != 0;
 }
 
 const Sherd__V1__IndexDesc *foreign_child_index(const struct catalog *cat,
@@ -70,7 +55,7 @@ const Sherd__V1__IndexDesc *foreign_child_index(const struct catalog *cat,
                 found |= ix->columns[k]->ordinal == c->ordinals[j];
             }
             ok = found && equates_as_column(child, ix->columns[k]) &&
-                 !ignores_fields(cat, child, ix->columns[k]);
+                 !key_ignores_fields(cat, child, ix->columns[k]);
         }
         if (ok) {
             return ix;
@@ -690,106 +675,6 @@ static void forget_children(struct table_write *w)
     }
 }
 
-/* Whether two forms of the key `sql` are analyzed differently. That says nothing about the functions
- * that they call, which get a warning of their own. */
-static bool forms_differ(struct planner *p, const Sherd__V1__TableDesc *t, const char *sql,
-                         const char *stored_form, const char *present_form)
-{
-    struct plan_env env = *p->env; /* These texts are no part of the statement. */
-    env.literals = NULL;
-    env.trace = NULL;
-    struct expr *stored = NULL;
-    struct expr *present = NULL;
-    if (status_consume(analyze_table_pattern(p->f, &env, t, stored_form, p->a, &stored))) {
-        return false;
-    }
-    if (expr_calls_routine(stored)) {
-        key_warn_of_old_routines(p->env, t, sql);
-    }
-    return status_consume(analyze_table_pattern(p->f, &env, t, present_form, p->a, &present)) ||
-           !expr_equal(stored, present);
-}
-
-static bool has_old_rules(struct planner *p, const Sherd__V1__TableDesc *t, const char *sql)
-{
-    /* A text that the descriptor lacks follows the present rules (catalog/text_rules.h). */
-    return sql[0] != '\0' && forms_differ(p, t, sql, sql, arena_printf(p->a, " %s", sql));
-}
-
-static void warn_of_partition_key(struct planner *p, const Sherd__V1__TableDesc *t)
-{
-    for (size_t i = 0; t->partition_key != NULL && i < t->partition_key->n_columns; i++) {
-        const Sherd__V1__PartitionColumn *key = t->partition_key->columns[i];
-        bool is_range = t->partition_key->strategy == STRATEGY(RANGE);
-        bool ignores_collation = collator_orders_within(key->type);
-        if (key->compares_by_operator || (key->attnum != 0 && !ignores_collation)) {
-            continue;
-        }
-        /* The comparison with a bound counts too. */
-        const char *form = ignores_collation && key->collation == 0
-                               ? arena_printf(p->a, "(%s) %s (%s)", key->sql, is_range ? "<" : "=", key->sql)
-                               : arena_printf(p->a, " %s", key->sql);
-        if (forms_differ(p, t, key->sql, arena_printf(p->a, LEGACY_COMPARISON_CALL "(%s)", form), form) ||
-            (ignores_collation && is_range && key->collation != 0 &&
-             collation_order(p->a, collation_get(p->env, p->a, key->collation)) != NULL)) {
-            struct status *st = status_sql(
-                INVALID, "01000", "the partition key of \"%s\" compares by the rules of an earlier release", t->name);
-            st = status_hint(st, "Copy its rows into a new table.");
-            env_notice(p->env, st, "WARNING");
-        }
-    }
-}
-
-static void warn_of_partition_keys_from(struct planner *p, const Sherd__V1__TableDesc *t)
-{
-    if (t == NULL || t->partition_key == NULL) {
-        return;
-    }
-    warn_of_partition_key(p, t);
-    for (size_t i = 0; i < t->n_partitions; i++) {
-        warn_of_partition_keys_from(p, catalog_table_by_id(p->env->catalog, t->partitions[i]));
-    }
-}
-
-/* Covers the keys that route a row of t, and those that constrain it. */
-static void warn_of_partition_keys(struct planner *p, const Sherd__V1__TableDesc *t)
-{
-    warn_of_partition_keys_from(p, t);
-    while ((t = partition_parent(p->env->catalog, t)) != NULL) {
-        warn_of_partition_key(p, t);
-    }
-}
-
-/* Queries avoid an index whose rules of comparison are outdated, but its constraint still follows them. */
-static void warn_of_old_rules(struct planner *p, const struct table_write *w)
-{
-    const Sherd__V1__TableDesc *t = w->table;
-    for (size_t i = 0; i < t->n_indexes; i++) {
-        const Sherd__V1__IndexDesc *ix = t->indexes[i];
-        if (!ix->unique && ix->exclude_method[0] == '\0') {
-            continue;
-        }
-        bool is_old = exclusion_ignores_collation(p->env->catalog, t, ix) ||
-                      (!ix->compares_by_operator && has_old_rules(p, t, ix->where_sql));
-        for (size_t k = 0; k < ix->n_columns && !is_old; k++) {
-            const Sherd__V1__ColumnDesc *c = t->columns[ix->columns[k]->ordinal];
-            is_old = ignores_fields(p->env->catalog, t, ix->columns[k]) ||
-                     (c->is_virtual && !c->compares_by_operator &&
-                      has_old_rules(p, t, c->generated_sql));
-        }
-        if (is_old) {
-            struct status *st = status_sql(
-                INVALID, "01000", "index \"%s\" compares by the rules of an earlier release", ix->name);
-            st = status_hint(st, "%s.",
-                             ix->primary ? "Drop the primary key and add it again" : "REINDEX it");
-            env_notice(p->env, st, "WARNING");
-        }
-    }
-    for (int i = 0; i < w->nleaves; i++) {
-        warn_of_old_rules(p, &w->leaves[i]);
-    }
-}
-
 struct status *write_check_cleared_keys(const struct plan_env *env, const struct table_write *w)
 {
     for (int i = 0; i < w->nleaves; i++) {
@@ -812,8 +697,6 @@ struct status *plan_write_make(struct planner *p, struct dml *d, struct pnode *i
     if (d->tag == PLAN_DELETE) { /* It evaluates only the expressions of indexes, to find the entries. */
         calls_exempt(p->env, before, EXEMPT_STORED_VALUES);
     }
-    warn_of_old_rules(p, &w->t);
-    warn_of_partition_keys(p, d->table);
     if (is_insert && d->conflict != CONFLICT_UPDATE) {
         forget_children(&w->t);
     }

@@ -124,7 +124,7 @@ static void make_key(struct buf *b, const struct plan_env *env, struct slice sql
     buf_put_u8(b, (uint8_t)(env->is_replica | (rights_of_statement(env) != NULL) << 1));
     buf_put_u64(b, env->old_snapshot);
     buf_put_u64(b, env->controls.key);
-    buf_put_u8(b, (uint8_t)(env->avoids_inlining | env->is_sealed << 1 | env->is_legacy_comparison << 2));
+    buf_put_u8(b, (uint8_t)(env->avoids_inlining | env->is_sealed << 1));
     buf_put_u8(b, (uint8_t)env->postgres_version);
     buf_put_u8(b, (uint8_t)(env->avoids_pushdown << 2 | env->avoids_indexes << 3 |
                             env->avoids_catalog_shortcuts << 4));

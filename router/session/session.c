@@ -507,7 +507,6 @@ void session_env(struct session *s, struct catalog *c, struct plan_env *out)
         .avoids_catalog_shortcuts = values->avoids_catalog_shortcuts,
         .postgres_version = values->postgres_version,
         .is_sealed = s->seal != NULL,
-        .is_legacy_comparison = s->seal != NULL && s->seal->is_legacy_comparison,
         .plain_writes = values->plain_writes,
         .is_replica = values->is_replica,
         .io = &s->io,

@@ -21,6 +21,7 @@
 #include "sql/numeric.h"
 #include "sql/sql_json.h"
 #include "sql/search_recipe.h"
+#include "sql/text/regex_rules.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -508,6 +509,12 @@ static struct status *decode_at(struct arena *a, struct reader *r, int depth, st
     e->location = -1;
     if ((flags & FLAG_FUNC) != 0) {
         e->func = func_by_code((uint32_t)func);
+        if (func_has_corrected_results(func_by_id((uint32_t)func))) {
+            return status_hint(
+                status_new(UNSUPPORTED, "function %s() no longer has the rules of release 0.4",
+                           func_by_id((uint32_t)func)->name),
+                "Run the statement on an upgraded node.");
+        }
         if (e->func == NULL) {
             return status_hint(status_new(UNSUPPORTED, "function %" PRIu64 " is not known", func),
                                "The node that sent it is of a newer version.");

@@ -153,9 +153,10 @@ static uint16_t ordered[ROW_COUNT];
 static uint16_t heads[2][BUCKETS]; /* [0] by name, [1] by operator */
 static uint16_t nexts[2][ROW_COUNT];
 
-/* The functions that have a twin: see func_def.is_legacy_text. */
+/* See func_has_corrected_results(). The plain id of such a function asks for the results of release
+ * 0.4, and a node of 1.0.0-rc.1 still computes those. So today's function has another code. */
 /* clang-format off */
-static const func_scalar with_text_rules[] = {
+static const func_scalar corrected[] = {
     fn_lower, fn_upper, fn_initcap, fn_ilike, fn_notilike,
     fn_regexeq, fn_regexne, fn_iregexeq, fn_iregexne, fn_regexp_like, fn_regexp_substring,
     fn_regexp_match, fn_regexp_matches, fn_regexp_replace, fn_regexp_count, fn_regexp_instr,
@@ -167,26 +168,21 @@ static const func_scalar with_text_rules[] = {
 };
 /* clang-format on */
 
-enum { TWINS_MAX = 160, UNICODE_CODE = 1 << 16 /* added to the id: see func_code() */ };
-static struct func_def twins[TWINS_MAX];
-static uint8_t twin_by_id[FUNC_ID_MAX]; /* index + 1; 0 = none */
+enum { CORRECTED_CODE = 1 << 16 /* added to the id */ };
+static bool is_corrected[FUNC_ID_MAX];
 
-static void make_twins(void)
+static void mark_corrected(void)
 {
-    uint8_t n = 0;
     for (size_t i = 0; i < ROW_COUNT; i++) {
-        for (size_t k = 0; k < sizeof(with_text_rules) / sizeof(*with_text_rules); k++) {
-            if (rows[i].scalar != with_text_rules[k]) {
-                continue;
-            }
-            if (n == TWINS_MAX) {
-                abort(); /* a bug that every start shows */
-            }
-            twins[n] = rows[i];
-            twins[n].is_legacy_text = true;
-            twin_by_id[rows[i].id] = ++n;
+        for (size_t k = 0; k < sizeof(corrected) / sizeof(*corrected); k++) {
+            is_corrected[rows[i].id] |= rows[i].scalar == corrected[k];
         }
     }
+}
+
+bool func_has_corrected_results(const struct func_def *f)
+{
+    return f != NULL && f->id < FUNC_ID_MAX && is_corrected[f->id];
 }
 
 /* See func_with_recipe(). */
@@ -267,11 +263,13 @@ static const func_scalar with_regex_rules[] = {
 };
 /* clang-format on */
 
-enum { REGEX_CODE = 1 << 19 /* times the rules, added to the id */ };
-static struct {
-    struct func_def unicode, ascii;
-} regex_twins[TWINS_MAX];                     /* The first is unused. */
-static uint8_t regex_twin_by_id[FUNC_ID_MAX]; /* 0 = none */
+enum {
+    REGEX_TWINS_MAX = 160,
+    REGEX_CODE = 1 << 19, /* added to the id by 1.0.0-rc.1, for the function itself */
+    ASCII_REGEX_CODE = 1 << 20,
+};
+static struct func_def regex_twins[REGEX_TWINS_MAX]; /* The first is unused. */
+static uint8_t regex_twin_by_id[FUNC_ID_MAX];        /* 0 = none */
 
 static void make_regex_twins(void)
 {
@@ -279,34 +277,27 @@ static void make_regex_twins(void)
     for (size_t i = 0; i < ROW_COUNT; i++) {
         for (size_t k = 0; k < sizeof(with_regex_rules) / sizeof(*with_regex_rules); k++) {
             if (rows[i].scalar == with_regex_rules[k]) {
-                ASSERT(n < TWINS_MAX);
-                regex_twins[n].unicode = regex_twins[n].ascii = rows[i];
+                ASSERT(n < REGEX_TWINS_MAX);
+                regex_twins[n] = rows[i];
                 regex_twin_by_id[rows[i].id] = n++;
             }
         }
     }
 }
 
-static size_t regex_twin_index(const struct func_def *f)
+bool func_runs_pattern(const struct func_def *f)
 {
-    return f != NULL && f->id < FUNC_ID_MAX && !f->is_legacy_text ? regex_twin_by_id[f->id] : 0;
+    return f != NULL && f->id < FUNC_ID_MAX && regex_twin_by_id[f->id] != 0;
 }
 
-const struct func_def *func_with_regex_rules(const struct func_def *f, enum regex_rules rules)
+const struct func_def *func_with_ascii_regex(const struct func_def *f)
 {
-    size_t i = regex_twin_index(f);
-    return i == 0                         ? f
-           : rules == REGEX_RULES_UNICODE ? &regex_twins[i].unicode
-           : rules == REGEX_RULES_ASCII   ? &regex_twins[i].ascii
-                                          : func_by_id(f->id);
+    return func_runs_pattern(f) ? &regex_twins[regex_twin_by_id[f->id]] : f;
 }
 
-enum regex_rules func_regex_rules(const struct func_def *f)
+bool func_has_ascii_regex(const struct func_def *f)
 {
-    size_t i = regex_twin_index(f);
-    return f == &regex_twins[i].unicode ? REGEX_RULES_UNICODE
-           : f == &regex_twins[i].ascii ? REGEX_RULES_ASCII
-                                        : REGEX_RULES_ORIGINAL;
+    return func_runs_pattern(f) && f == func_with_ascii_regex(f);
 }
 
 static uint32_t bucket_of(struct slice s)
@@ -346,7 +337,7 @@ __attribute__((constructor)) static void func_table_build(void)
             chain(1, row, rows[row].op);
         }
     }
-    make_twins();
+    mark_corrected();
     make_recipe_twins();
     make_ascii_twins();
     make_regex_twins();
@@ -357,37 +348,24 @@ const struct func_def *func_by_id(uint32_t id)
     return id < FUNC_ID_MAX && by_id[id] != 0 ? &rows[by_id[id] - 1] : NULL;
 }
 
-static bool has_twin(uint32_t id)
-{
-    return id < FUNC_ID_MAX && twin_by_id[id] != 0;
-}
-
-const struct func_def *func_with_text_rules(const struct func_def *f, bool is_legacy)
-{
-    if (!has_twin(f->id)) {
-        return f;
-    }
-    return is_legacy ? &twins[twin_by_id[f->id] - 1] : func_by_id(f->id);
-}
-
 uint32_t func_code(const struct func_def *f)
 {
-    if (func_regex_rules(f) != REGEX_RULES_ORIGINAL) {
-        return REGEX_CODE * (uint32_t)func_regex_rules(f) + f->id;
+    if (func_has_ascii_regex(f)) {
+        return ASCII_REGEX_CODE + f->id;
     }
     uint32_t code = f->is_ascii_search ? ASCII_CODE + f->id : f->id;
     if (func_takes_recipe(f)) {
         return RECIPE_CODE + code;
     }
-    return has_twin(f->id) && !f->is_legacy_text ? UNICODE_CODE + code : code;
+    return func_has_corrected_results(f) ? CORRECTED_CODE + code : code;
 }
 
 const struct func_def *func_by_code(uint32_t code)
 {
     if (code >= REGEX_CODE) {
-        const struct func_def *original = func_by_id(code % REGEX_CODE);
-        const struct func_def *twin = func_with_regex_rules(original, code / REGEX_CODE);
-        return twin != original ? twin : NULL;
+        bool is_ascii = code >= ASCII_REGEX_CODE;
+        const struct func_def *f = func_by_id(code - (is_ascii ? ASCII_REGEX_CODE : REGEX_CODE));
+        return !func_runs_pattern(f) ? NULL : is_ascii ? func_with_ascii_regex(f) : f;
     }
     if (code >= ASCII_CODE) {
         const struct func_def *original = func_by_code(code - ASCII_CODE);
@@ -397,10 +375,9 @@ const struct func_def *func_by_code(uint32_t code)
     if (code >= RECIPE_CODE) {
         return func_with_recipe(func_by_id(code - RECIPE_CODE));
     }
-    if (code >= UNICODE_CODE) {
-        return has_twin(code - UNICODE_CODE) ? func_by_id(code - UNICODE_CODE) : NULL;
-    }
-    return has_twin(code) ? &twins[twin_by_id[code] - 1] : func_by_id(code);
+    bool asks_for_corrected = code >= CORRECTED_CODE;
+    const struct func_def *f = func_by_id(code % CORRECTED_CODE);
+    return func_has_corrected_results(f) == asks_for_corrected ? f : NULL;
 }
 
 const struct func_column *func_columns(const struct func_def *f)

@@ -127,11 +127,6 @@ static inline const struct zone *func_zone(const struct eval_ctx *ctx)
 {
     return ctx->io != NULL ? ctx->io->zone : NULL;
 }
-/* Whether the running call has to give the results of release 0.4: see func_def.is_legacy_text. */
-static inline bool func_call_is_legacy_text(const struct eval_ctx *ctx)
-{
-    return ctx->call != NULL && ctx->call->func != NULL && ctx->call->func->is_legacy_text;
-}
 /* Type of the i-th argument of the running call, by the expression tree. */
 type_oid func_call_arg_type(const struct eval_ctx *ctx, int i);
 

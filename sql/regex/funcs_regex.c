@@ -4,6 +4,7 @@
 #include "regex.h"
 #include "sql/array.h"
 #include "text/pace.h"
+#include "sql/text/regex_rules.h"
 
 #include <inttypes.h>
 
@@ -15,10 +16,8 @@ struct regex_flags {
 
 static struct regex_options options_of(const struct eval_ctx *ctx, bool ignores_case)
 {
-    return (struct regex_options){.ignores_case = ignores_case,
-                                  .is_legacy = func_call_is_legacy_text(ctx),
-                                  .rules =
-                                      func_regex_rules(ctx->call != NULL ? ctx->call->func : NULL)};
+    bool is_ascii = ctx->call != NULL && func_has_ascii_regex(ctx->call->func);
+    return (struct regex_options){.ignores_case = ignores_case, .is_ascii = is_ascii};
 }
 
 /* The flags are argument i, if the call has that many. */
@@ -365,10 +364,9 @@ FUNC(fn_regexp_count)
 }
 
 /* The argument subexpr. In a pattern without groups, 1 stands for the whole match. */
-static uint64_t chosen_group(const struct eval_ctx *ctx, const struct regex_search *search,
-                             int64_t group)
+static uint64_t chosen_group(const struct regex_search *search, int64_t group)
 {
-    bool is_whole = group == 1 && regex_group_count(search) == 0 && !func_call_is_legacy_text(ctx);
+    bool is_whole = group == 1 && regex_group_count(search) == 0;
     return is_whole ? 0 : (uint64_t)group;
 }
 
@@ -394,7 +392,7 @@ FUNC(fn_regexp_instr)
     m.wants_groups = group > 0;
     TRY(open_once(&search, ctx, args, nargs, 5, "regexp_instr()"));
     TRY(nth_match(&m, n));
-    if (!m.found || !regex_group(&search, chosen_group(ctx, &search, group), &span)) {
+    if (!m.found || !regex_group(&search, chosen_group(&search, group), &span)) {
         *out = datum_int(0);
         return NULL;
     }
@@ -418,7 +416,7 @@ FUNC(fn_regexp_substr)
     m.wants_groups = group > 0;
     TRY(open_once(&search, ctx, args, nargs, 4, "regexp_substr()"));
     TRY(nth_match(&m, n));
-    *out = m.found ? group_text(&search, chosen_group(ctx, &search, group)) : DATUM_NULL;
+    *out = m.found ? group_text(&search, chosen_group(&search, group)) : DATUM_NULL;
     return NULL;
 }
 

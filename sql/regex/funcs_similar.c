@@ -20,19 +20,9 @@ static void bracket_step(struct bracket *b, uint8_t c)
     b->has_member = true;
 }
 
-static bool has_quotes(struct slice p, struct slice esc)
-{
-    for (size_t i = 0; esc.len > 0 && i + esc.len < p.len; i++) {
-        if (p.data[i + esc.len] == '"' && slice_eq(slice_make(p.data + i, esc.len), esc)) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* SIMILAR TO: % and _ as in LIKE, the rest as in a regular expression; the whole text must match.
  */
-static struct status *similar(struct eval_ctx *ctx, struct slice p, struct slice esc, bool is_lazy,
+static struct status *similar(struct eval_ctx *ctx, struct slice p, struct slice esc,
                               struct datum *out)
 {
     if (esc.len > 0 && utf8_char_len(esc.data, esc.len) != esc.len) {
@@ -41,11 +31,9 @@ static struct status *similar(struct eval_ctx *ctx, struct slice p, struct slice
     }
     SCOPED_BUF(b);
     TRY(arena_reserve(ctx->arena, p.len * 3));
-    bool is_legacy = func_call_is_legacy_text(ctx);
     struct bracket bracket = {0};
     struct pace pace = {0};
     int quotes = 0;
-    is_lazy = is_lazy && has_quotes(p, esc);
     buf_put_slice(&b, slice_str("^(?:"));
     for (size_t i = 0; i < p.len;) {
         size_t n = utf8_char_len(p.data + i, p.len - i);
@@ -64,7 +52,6 @@ static struct status *similar(struct eval_ctx *ctx, struct slice p, struct slice
                                       "escape-double-quote separators");
                 }
                 buf_put_slice(&b, slice_str(quotes == 1 ? "){1,1}?(" : "){1,1}(?:"));
-                is_lazy = false;
                 i++;
                 continue;
             }
@@ -78,11 +65,7 @@ static struct status *similar(struct eval_ctx *ctx, struct slice p, struct slice
                 buf_put_u8(&b, '\\');
             }
             buf_put_slice(&b, c);
-            if (is_legacy) {
-                bracket.depth = c.data[0] != ']';
-            } else {
-                bracket_step(&bracket, c.data[0]);
-            }
+            bracket_step(&bracket, c.data[0]);
         } else {
             switch (c.data[0]) {
             case '[':
@@ -90,16 +73,7 @@ static struct status *similar(struct eval_ctx *ctx, struct slice p, struct slice
                 buf_put_u8(&b, '[');
                 break;
             case '%':
-                buf_put_slice(&b, slice_str(is_lazy ? ".*?" : ".*"));
-                break;
-            case '*':
-            case '+':
-            case '?':
-            case '}':
-                buf_put_slice(&b, c);
-                if (is_lazy) {
-                    buf_put_u8(&b, '?');
-                }
+                buf_put_slice(&b, slice_str(".*"));
                 break;
             case '_':
                 buf_put_u8(&b, '.');
@@ -127,16 +101,15 @@ static struct status *similar(struct eval_ctx *ctx, struct slice p, struct slice
 FUNC(fn_similar_escape)
 {
     return similar(ctx, datum_slice(&args[0]), nargs > 1 ? datum_slice(&args[1]) : slice_str("\\"),
-                   false, out);
+                   out);
 }
 
 /* substring(text SIMILAR pattern ESCAPE escape): what stands before the part that it gives takes as
- * little as it can. The legacy engine needs lazy quantifiers for that. */
+ * little as it can. */
 FUNC(fn_substring_similar)
 {
     struct datum pattern, both[2];
-    TRY(similar(ctx, datum_slice(&args[1]), datum_slice(&args[2]), func_call_is_legacy_text(ctx),
-                &pattern));
+    TRY(similar(ctx, datum_slice(&args[1]), datum_slice(&args[2]), &pattern));
     both[0] = args[0];
     both[1] = pattern;
     return fn_regexp_substring(ctx, both, 2, out);

@@ -1,5 +1,5 @@
 /*
- * See regex.h. This file compiles patterns, caches them, and chooses the engine.
+ * See regex.h. This file compiles patterns and caches them.
  *
  * A search takes its pattern out of the cache and puts it back when it is closed. So a search can
  * yield while it extends the pattern's DFA: another fiber that needs the same pattern meanwhile
@@ -77,7 +77,7 @@ static struct status *compile(struct slice pattern, struct regex_options options
     struct arena *a = arena_create(0);
     struct regex *re = ARENA_NEW(a, struct regex);
     *re = (struct regex){.arena = a, .pattern = arena_copy(a, pattern), .options = options};
-    struct status *st = options.is_legacy ? legacy_regex_compile(re) : compile_automaton(re);
+    struct status *st = compile_automaton(re);
     if (st != NULL) {
         arena_destroy(a);
         return st;
@@ -94,8 +94,7 @@ static bool options_equal(const struct regex_options *x, const struct regex_opti
 {
     return x->syntax == y->syntax && x->ignores_case == y->ignores_case &&
            x->is_expanded == y->is_expanded && x->stops_at_newline == y->stops_at_newline &&
-           x->anchors_at_newline == y->anchors_at_newline && x->is_legacy == y->is_legacy &&
-           x->rules == y->rules;
+           x->anchors_at_newline == y->anchors_at_newline && x->is_ascii == y->is_ascii;
 }
 
 static struct regex *cache_remove(size_t index)
@@ -130,8 +129,7 @@ static void cache_put(struct regex *re)
     if (cache_count == 0) {
         thread_on_exit(cache_clear);
     }
-    size_t size = arena_used(re->arena) +
-                  (re->legacy != NULL ? legacy_regex_size(re->legacy) : regex_dfa_size(re->dfa));
+    size_t size = arena_used(re->arena) + regex_dfa_size(re->dfa);
     while (cache_count == REGEX_CACHE_COUNT ||
            (cache_count > 0 && cache_size + size > REGEX_CACHE_SIZE_MAX)) {
         arena_destroy(cache_remove(0)->arena);
@@ -150,7 +148,7 @@ struct status *regex_open(struct regex_search *s, struct slice pattern,
         TRY(compile(pattern, options, &s->regex));
         ASSERT(s->regex != NULL);
     }
-    return s->regex->legacy != NULL ? NULL : regex_match_prepare(s);
+    return regex_match_prepare(s);
 }
 
 void regex_close(struct regex_search *s)
@@ -164,9 +162,6 @@ void regex_close(struct regex_search *s)
 
 struct status *regex_test(struct regex_search *s, bool *out_found)
 {
-    if (s->regex->legacy != NULL) {
-        return legacy_regex_find(s->regex, s->text, 0, false, out_found);
-    }
     return regex_match_test(s, out_found);
 }
 
@@ -175,9 +170,6 @@ struct status *regex_find(struct regex_search *s, size_t from, bool wants_groups
     *out_found = false;
     if (from > s->text.len) {
         return NULL;
-    }
-    if (s->regex->legacy != NULL) {
-        return legacy_regex_find(s->regex, s->text, from, true, out_found);
     }
     return regex_match_find(s, from, wants_groups, out_found);
 }

@@ -15,7 +15,6 @@
 #define SQL_REGEX_REGEX_H
 
 #include "base/scoped.h"
-#include "sql/text/regex_rules.h"
 
 enum regex_syntax { REGEX_ADVANCED, REGEX_EXTENDED, REGEX_BASIC, REGEX_LITERAL };
 
@@ -26,8 +25,7 @@ struct regex_options {
     bool is_expanded;        /* white space and comments in the pattern are ignored */
     bool stops_at_newline;   /* a dot and a negated bracket expression match no newline */
     bool anchors_at_newline; /* ^ and $ match at the ends of every line */
-    bool is_legacy;          /* gives the results of release 0.4: see func_def.is_legacy_text */
-    enum regex_rules rules;
+    bool is_ascii;           /* only ASCII characters have a class or a case */
 };
 
 /* Applies an option letter of regexp_match() or of (?i). Returns false if there is no such option. */

@@ -83,7 +83,7 @@ static enum context context_of(const struct regex *re, uint32_t c)
     if (c == '\n' && (re->anchors & LINE_ANCHORS) != 0) {
         return CONTEXT_NEWLINE;
     }
-    if (!regex_classifies(re->options.rules, c)) {
+    if (!regex_classifies(re->options.is_ascii, c)) {
         return CONTEXT_OTHER;
     }
     return (re->anchors & WORD_ANCHORS) != 0 && unicode_is(c, UNICODE_WORD) ? CONTEXT_WORD

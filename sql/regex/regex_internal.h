@@ -18,10 +18,10 @@ enum {
     REGEX_ASCII_COUNT = 128,
 };
 
-/* Whether the character can have a class or a case under these rules. */
-static inline bool regex_classifies(enum regex_rules rules, uint32_t c)
+/* Whether the character can have a class or a case. */
+static inline bool regex_classifies(bool is_ascii, uint32_t c)
 {
-    return c < REGEX_ASCII_COUNT || rules != REGEX_RULES_ASCII;
+    return c < REGEX_ASCII_COUNT || !is_ascii;
 }
 
 /* ---- sets of characters (regex_set.c) ---- */
@@ -38,7 +38,7 @@ struct regex_set {
     uint32_t classes; /* contains the characters that have one of these Unicode classes */
     uint32_t lacking; /* and those that lack one of these */
     bool is_negated;
-    enum regex_rules rules;
+    bool is_ascii;
     uint64_t ascii[2]; /* the answers for ASCII */
 };
 
@@ -125,13 +125,11 @@ struct regex_graph {
 /* ---- a compiled pattern ---- */
 
 struct regex_dfa;
-struct legacy_regex;
 
 struct regex {
     struct arena *arena; /* holds this struct and all that it points to */
     struct slice pattern;
     struct regex_options options; /* as given, without those inside the pattern */
-    struct legacy_regex *legacy;  /* if set, PCRE2 does the matching and the tree is not used */
     struct regex_span *groups;    /* of the latest match; 0 is the whole match */
     uint32_t group_count;         /* without group 0 */
 
@@ -202,14 +200,5 @@ struct status *regex_match_prepare(struct regex_search *s) STATUS_MUST_CHECK;
 struct status *regex_match_test(struct regex_search *s, bool *out_found) STATUS_MUST_CHECK;
 struct status *regex_match_find(struct regex_search *s, size_t from, bool wants_groups,
                                 bool *out_found) STATUS_MUST_CHECK;
-
-/* ---- the engine of release 0.4 (regex_legacy.c) ---- */
-
-/* Sets re->legacy and re->group_count. */
-struct status *legacy_regex_compile(struct regex *re) STATUS_MUST_CHECK;
-size_t legacy_regex_size(const struct legacy_regex *re);
-/* With wants_spans, fills regex->groups. */
-struct status *legacy_regex_find(struct regex *regex, struct slice s, size_t from, bool wants_spans,
-                                 bool *out_found) STATUS_MUST_CHECK;
 
 #endif

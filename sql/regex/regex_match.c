@@ -298,8 +298,8 @@ static struct status *skip_copy(struct regex_search *s, struct regex_span wanted
         size_t len;
         uint32_t x = utf8_decode(s->text.data + wanted.from, wanted.to - wanted.from, &wanted_len);
         uint32_t y = utf8_decode(s->text.data + *io_at, limit - *io_at, &len);
-        bool folds = re->ignores_case && regex_classifies(re->options.rules, x) &&
-                     regex_classifies(re->options.rules, y);
+        bool folds = re->ignores_case && regex_classifies(re->options.is_ascii, x) &&
+                     regex_classifies(re->options.is_ascii, y);
         *out_matches = x == y || (folds && unicode_lower(x) == unicode_lower(y));
         wanted.from += wanted_len;
         *io_at += len;

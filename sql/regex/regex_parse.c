@@ -77,7 +77,7 @@ static void skip_past(struct parser *p, uint32_t end)
 /* Skips what the expanded syntax ignores. */
 static void skip_blanks(struct parser *p)
 {
-    while (p->options.is_expanded && regex_classifies(p->options.rules, peek(p)) &&
+    while (p->options.is_expanded && regex_classifies(p->options.is_ascii, peek(p)) &&
            (sees(p, "#") || unicode_is(peek(p), UNICODE_SPACE))) {
         if (take(p) == '#') {
             skip_past(p, '\n');
@@ -155,7 +155,7 @@ static struct status *literal_node(struct parser *p, uint32_t c, struct regex_no
         *out = node_new(p, REGEX_SET, p->literal_sets[c] - 1);
         return NULL;
     }
-    struct regex_set set = {.rules = p->options.rules};
+    struct regex_set set = {.is_ascii = p->options.is_ascii};
     TRY(regex_set_add_char(p->re->arena, &set, c, p->options.ignores_case));
     TRY(set_node(p, &set, out));
     if (c < REGEX_ASCII_COUNT) {
@@ -291,7 +291,7 @@ static void add_class_escape(struct regex_set *set, struct escape e)
 static struct status *parse_escape_atom(struct parser *p, struct regex_node **out)
 {
     struct escape e = {0};
-    struct regex_set set = {.rules = p->options.rules};
+    struct regex_set set = {.is_ascii = p->options.is_ascii};
     TRY(parse_escape(p, &e));
     switch (e.kind) {
     case ESCAPE_CHAR:
@@ -389,7 +389,7 @@ static struct status *parse_bracket(struct parser *p, struct regex_node **out)
     if (accept(p, "[:>:]]")) {
         return anchor_node(p, ANCHOR_WORD_END, out);
     }
-    struct regex_set set = {.rules = p->options.rules};
+    struct regex_set set = {.is_ascii = p->options.is_ascii};
     bool is_negated = accept(p, "^");
     do { /* as the first member, ] and - are ordinary characters */
         TRY(parse_member_or_range(p, &set));

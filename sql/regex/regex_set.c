@@ -16,7 +16,7 @@ static struct status *append(struct arena *a, struct regex_set *set, uint32_t fi
 struct status *regex_set_add_char(struct arena *a, struct regex_set *set, uint32_t c,
                                   bool ignores_case)
 {
-    if (!ignores_case || !regex_classifies(set->rules, c)) {
+    if (!ignores_case || !regex_classifies(set->is_ascii, c)) {
         return append(a, set, c, c);
     }
     TRY(append(a, set, unicode_lower(c), unicode_lower(c)));
@@ -28,7 +28,7 @@ struct status *regex_set_add_range(struct arena *a, struct regex_set *set, struc
 {
     struct pace pace = {0};
     TRY(append(a, set, range.first, range.last));
-    uint32_t cased_end = set->rules == REGEX_RULES_ASCII ? REGEX_ASCII_COUNT : UNICODE_CASED_END;
+    uint32_t cased_end = set->is_ascii ? REGEX_ASCII_COUNT : UNICODE_CASED_END;
     for (uint32_t c = range.first; ignores_case && c <= range.last && c < cased_end; c++) {
         const uint32_t cases[] = {unicode_lower(c), unicode_upper(c)};
         for (size_t i = 0; i < 2; i++) {
@@ -138,7 +138,7 @@ static bool computed_has(const struct regex_set *set, uint32_t c)
     }
     bool has = low < set->ranges.n && set->ranges.v[low].first <= c;
     if (!has && (set->classes | set->lacking) != 0) {
-        uint32_t classes = regex_classifies(set->rules, c) ? unicode_classes(c) : 0;
+        uint32_t classes = regex_classifies(set->is_ascii, c) ? unicode_classes(c) : 0;
         has = ((classes & set->classes) | (~classes & set->lacking)) != 0;
     }
     return has != set->is_negated;

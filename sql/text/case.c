@@ -8,14 +8,6 @@
 
 #define EACH_BYTE UINT64_C(0x0101010101010101)
 
-static uint32_t converted(uint32_t c, bool to_upper, bool is_legacy)
-{
-    if (is_legacy) {
-        return to_upper ? legacy_upper(c) : legacy_lower(c);
-    }
-    return to_upper ? unicode_upper(c) : unicode_lower(c);
-}
-
 /* Converts the ASCII characters at the start of the text, and returns how many there are. */
 static size_t convert_ascii(struct buf *out, struct slice text, bool to_upper)
 {
@@ -41,7 +33,7 @@ static size_t convert_ascii(struct buf *out, struct slice text, bool to_upper)
     return n;
 }
 
-struct status *case_convert(struct buf *out, struct slice text, enum text_case to, bool is_legacy)
+struct status *case_convert(struct buf *out, struct slice text, enum text_case to)
 {
     struct pace pace = {0};
     bool to_upper = to != CASE_LOWER;
@@ -56,10 +48,10 @@ struct status *case_convert(struct buf *out, struct slice text, enum text_case t
             if (len == 1 && c >= 0x80) { /* a damaged byte stays as it is */
                 buf_put_u8(out, (uint8_t)c);
             } else {
-                utf8_encode(out, converted(c, to_upper, is_legacy));
+                utf8_encode(out, to_upper ? unicode_upper(c) : unicode_lower(c));
             }
             if (to == CASE_INITCAP) {
-                to_upper = !(is_legacy ? legacy_is_alnum(c) : unicode_is(c, UNICODE_ALNUM));
+                to_upper = !unicode_is(c, UNICODE_ALNUM);
             }
         }
         TRY(pace_add(&pace, len + 4));
@@ -72,7 +64,7 @@ static struct status *convert(struct eval_ctx *ctx, const struct datum *text, en
 {
     SCOPED_BUF(b);
     TRY(arena_reserve(ctx->arena, text->len));
-    TRY(case_convert(&b, datum_slice(text), to, func_call_is_legacy_text(ctx)));
+    TRY(case_convert(&b, datum_slice(text), to));
     return func_bytes(ctx, buf_slice(&b), out);
 }
 

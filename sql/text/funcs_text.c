@@ -795,12 +795,11 @@ static struct status *like(struct eval_ctx *ctx, const struct datum *args, bool 
     bool hit;
     if (fold) {
         SCOPED_BUF(both);
-        bool is_legacy = func_call_is_legacy_text(ctx);
         TRY(arena_reserve(ctx->arena, text.len + pattern.len));
         buf_reserve(&both, text.len + pattern.len + 1);
-        TRY(case_convert(&both, text, CASE_LOWER, is_legacy));
+        TRY(case_convert(&both, text, CASE_LOWER));
         size_t n = both.len;
-        TRY(case_convert(&both, pattern, CASE_LOWER, is_legacy));
+        TRY(case_convert(&both, pattern, CASE_LOWER));
         TRY(like_bytes(slice_make(both.data, n), slice_make(both.data + n, both.len - n), false,
                        &hit));
     } else {

@@ -181,7 +181,7 @@ struct status *collation_may_enter(struct analyzer *z, uint32_t collation, type_
 {
     uint32_t own = collation_of_domain(z->env->catalog, domain);
     if (own == 0 || strength(collation) < strength(EXPR_COLLATE_EXPLICIT | own) ||
-        oid_of(collation) == own || z->env->is_legacy_comparison) {
+        oid_of(collation) == own) {
         return NULL;
     }
     return status_hint(
@@ -218,7 +218,7 @@ struct expr *collate_variable(struct analyzer *z, struct expr *e, uint32_t colla
 
 struct expr *collate_declared(struct analyzer *z, struct expr *e, uint32_t collation)
 {
-    if (collation == 0 || z->env->is_legacy_comparison || collation_of(z->q, e) == collation) {
+    if (collation == 0 || collation_of(z->q, e) == collation) {
         return e;
     }
     return collate_variable(z, e, collation);
@@ -344,7 +344,7 @@ static bool is_one_of(const char *name, const char *const *names)
 }
 
 /* The function that replaces a support function of indexes, min() or max() under a locale; or 0. */
-static uint32_t order_function(const struct analyzer *z, const struct func_def *f)
+static uint32_t order_function(const struct func_def *f)
 {
     static const char *const orders[] = {
         "bttextcmp",  "bpcharcmp",   "btnamecmp",  "btnametextcmp", "bttextnamecmp",
@@ -353,7 +353,7 @@ static uint32_t order_function(const struct analyzer *z, const struct func_def *
                                           "citext_smaller", NULL};
     static const char *const larger[] = {"text_larger", "bpchar_larger", "array_larger",
                                          "citext_larger", NULL};
-    if (f->op != NULL || f->nargs != 2 || z->env->is_legacy_comparison) {
+    if (f->op != NULL || f->nargs != 2) {
         return 0;
     }
     return is_one_of(f->name, orders)    ? FUNC_ID_COLLATED_ORDER
@@ -373,8 +373,8 @@ static struct status *order_in(struct analyzer *z, uint32_t collation, struct ex
         }
     }
     TRY(values_sort_by(z->env, z->q, e->nargs, e->args, collation, &locale));
-    if (locale != NULL && e->kind == EXPR_CALL && order_function(z, e->func) != 0) {
-        *io = call_in(z, locale, order_function(z, e->func), e->type, e->args[0], e->args[1]);
+    if (locale != NULL && e->kind == EXPR_CALL && order_function(e->func) != 0) {
+        *io = call_in(z, locale, order_function(e->func), e->type, e->args[0], e->args[1]);
         return NULL;
     }
     if (locale != NULL && e->kind == EXPR_GREATEST) {
@@ -607,13 +607,12 @@ static bool tests_equality(const struct expr *e)
            (e->func != NULL && e->func->id < CATALOG_FIRST_ID && is_equality(e->func->op));
 }
 
-static bool hashes_texts(const struct analyzer *z, const struct func_def *f)
+static bool hashes_texts(const struct func_def *f)
 {
     /* hashtext() hashes the bytes, because columns and checks of earlier releases hold its results. */
     static const char *const names[] = {"hashtextextended", "hashbpchar", "hashbpcharextended",
                                         NULL};
-    return strcmp(f->name, "satisfies_hash_partition") == 0 ||
-           (!z->env->is_legacy_comparison && is_one_of(f->name, names));
+    return strcmp(f->name, "satisfies_hash_partition") == 0 || is_one_of(f->name, names);
 }
 
 /* The constraint of a hash partition has the columns of the key as its last arguments. */
@@ -652,7 +651,7 @@ struct status *collate_node(struct analyzer *z, struct expr **io)
     TRY(may_be_nondeterministic ? collate_check_search(z, e) : NULL);
     if ((may_be_nondeterministic || is_within) && tests_equality(e)) {
         TRY(equate_in(z, *io));
-    } else if (is_call && hashes_texts(z, e->func)) {
+    } else if (is_call && hashes_texts(e->func)) {
         hash_by_keys(z, *io);
     } else if (is_call && strcmp(e->func->name, "hashtext") == 0 && !z->env->is_stored_text &&
                collation_equates_by(z->env->catalog, TYPE_TEXT, collation) != NULL) {
@@ -660,11 +659,11 @@ struct status *collate_node(struct analyzer *z, struct expr **io)
             status_new(UNSUPPORTED, "nondeterministic collations are not supported for hashtext()");
         return status_hint(st, "Use hashtextextended(), or write COLLATE \"C\" to hash the bytes.");
     } else if (e->kind == EXPR_GREATEST || (e->func != NULL && is_ordering(e->func->op)) ||
-               (is_call && order_function(z, e->func) != 0)) {
+               (is_call && order_function(e->func) != 0)) {
         TRY(order_in(z, collation, io));
     } else if (e->func != NULL && (case_function(e->func) != 0 || is_ilike(e->func))) {
         TRY(case_in(z, collation, io));
-    } else if (is_call && e->func->id == FUNC_ID_CASEFOLD && !z->env->is_legacy_comparison) {
+    } else if (is_call && e->func->id == FUNC_ID_CASEFOLD) {
         casefold_in(z, collation, io);
     } else if (is_call && strcmp(e->func->name, "array_sort") == 0) {
         TRY(sort_array_in(z, collation, *io));

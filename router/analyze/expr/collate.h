@@ -30,9 +30,7 @@ struct expr *collate_as(struct analyzer *z, struct expr *e, uint32_t collation);
 /* The collation of a domain, and that of a field of a composite type; 0: that of the type. */
 uint32_t collation_of_domain(const struct catalog *c, type_oid domain);
 uint32_t collation_of_field(const struct catalog *c, const Sherd__V1__TypeDesc *t, size_t ordinal);
-/* Gives a field, or the value of a domain, the collation that it was declared with; 0 changes nothing.
- * Keys under the legacy rules (catalog/text_rules.h) ignore these collations, because their values are
- * stored. */
+/* Gives a field, or the value of a domain, the collation that it was declared with; 0 changes nothing. */
 struct expr *collate_declared(struct analyzer *z, struct expr *e, uint32_t collation);
 /* Gives the value of a routine's parameter or variable its collation; 0: that of the type. That may
  * come from a field, so the second rule above applies too. */

@@ -173,8 +173,8 @@ static bool compares_as(struct analyzer *z, const char *op, struct expr *x, stru
 {
     struct equality own = {0};
     struct equality shared = {0};
-    if (common == 0 || z->env->is_legacy_comparison) {
-        return common != 0;
+    if (common == 0) {
+        return false;
     }
     /* Arrays of a type without equality are compared by their bytes either way. */
     if ((!type_has_order(common) && type_element(common) == 0) ||
@@ -259,8 +259,7 @@ static struct in_list split_list(struct analyzer *z, const struct scope *sc, int
         }
     }
     l.element = l.nelements > 1 ? common_type(z, l.nelements + 1, fixed) : 0;
-    if (type_array(l.element) == 0 || type_is_record(l.element) || !type_has_order(l.element) ||
-        z->env->is_legacy_comparison) {
+    if (type_array(l.element) == 0 || type_is_record(l.element) || !type_has_order(l.element)) {
         return (struct in_list){.subject = args[0], .nothers = n - 1, .others = args + 1};
     }
     return l;
@@ -359,7 +358,7 @@ static bool has_dissimilar_fields(struct analyzer *z, struct expr *const *pair)
 {
     struct target_list x = {0};
     struct target_list y = {0};
-    if (pair[0]->type != TYPE_RECORD || z->env->is_legacy_comparison ||
+    if (pair[0]->type != TYPE_RECORD ||
         !record_fields(z, pair[0], &x) || !record_fields(z, pair[1], &y)) {
         return false;
     }
@@ -417,7 +416,7 @@ struct status *make_distinct(struct analyzer *z, struct expr *x, struct expr *y,
         return NULL;
     }
     for (int i = 0; i < 2; i++) { /* A literal beside a cidr may be any inet. */
-        if (common == TYPE_CIDR && pair[i]->type == TYPE_UNKNOWN && !z->env->is_legacy_comparison) {
+        if (common == TYPE_CIDR && pair[i]->type == TYPE_UNKNOWN) {
             TRY(coerce(z, pair[i], TYPE_INET, -1, CAST_IMPLICIT, &pair[i]));
         }
     }

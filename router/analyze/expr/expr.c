@@ -585,16 +585,6 @@ static struct status *node_any(struct analyzer *z, struct scope *sc, const PgQue
     return make_any(z, operator_name(z, a->name, a->n_name), left, right, all, a->location, out);
 }
 
-static struct status *distinct_operands(struct analyzer *z, struct scope *sc,
-                                        const PgQuery__RowExpr *row, struct target_list *out)
-{
-    if (!z->env->is_legacy_comparison) {
-        return row_items(z, sc, row, out);
-    }
-    out->n = (int)row->n_args; /* t.* is one value. */
-    return node_list(z, sc, row->args, row->n_args, &out->exprs);
-}
-
 static struct status *node_distinct(struct analyzer *z, struct scope *sc, const PgQuery__AExpr *a,
                                     bool negate, struct expr **out)
 {
@@ -602,8 +592,8 @@ static struct status *node_distinct(struct analyzer *z, struct scope *sc, const 
     struct target_list left = {.n = 1}, right = {.n = 1};
     bool has_star = false;
     if (lr != NULL && rr != NULL) {
-        TRY(distinct_operands(z, sc, lr, &left));
-        TRY(distinct_operands(z, sc, rr, &right));
+        TRY(row_items(z, sc, lr, &left));
+        TRY(row_items(z, sc, rr, &right));
         for (size_t i = 0; i < lr->n_args; i++) {
             has_star |= node_is_star(lr->args[i]);
         }

@@ -17,7 +17,6 @@
 #include "catalog/collation.h"
 #include "catalog/extension.h"
 #include "catalog/routine_uses.h"
-#include "catalog/text_rules.h"
 #include "input_call.h"
 #include "late_call.h"
 #include "lost_domain.h"
@@ -104,27 +103,6 @@ static struct status *pass_domain(struct analyzer *z, const PgQuery__Node *first
     return NULL;
 }
 
-static bool is_plain_call_of(const PgQuery__FuncCall *fc, const char *name)
-{
-    return fc->n_funcname == 1 && fc->n_args == 1 &&
-           strcmp(node_string(fc->funcname[0]), name) == 0 && fc->over == NULL &&
-           fc->agg_filter == NULL && fc->n_agg_order == 0 && !fc->agg_distinct &&
-           !fc->func_variadic && fc->args[0]->node_case != PG_QUERY__NODE__NODE_NAMED_ARG_EXPR;
-}
-
-static struct status *legacy_call(struct analyzer *z, struct scope *sc, const PgQuery__FuncCall *fc,
-                                  struct expr **out)
-{
-    const struct plan_env *around = z->env;
-    struct plan_env legacy = *around;
-    legacy.is_legacy_text |= is_plain_call_of(fc, LEGACY_TEXT_CALL);
-    legacy.is_legacy_comparison |= is_plain_call_of(fc, LEGACY_COMPARISON_CALL);
-    z->env = &legacy;
-    struct status *st = analyze_expr(z, sc, fc->args[0], out);
-    z->env = around;
-    return st;
-}
-
 /* Whether the schema of the call, if it has one, may hold a built-in function of that name. */
 static bool may_be_built_in(const struct analyzer *z, const struct call_args *c)
 {
@@ -162,10 +140,6 @@ static struct status *resolve_call(struct analyzer *z, struct scope *sc,
                                    const PgQuery__FuncCall *fc, struct ctid_call *out_ctid,
                                    struct expr **out)
 {
-    if ((!z->env->is_legacy_text && is_plain_call_of(fc, LEGACY_TEXT_CALL)) ||
-        is_plain_call_of(fc, LEGACY_COMPARISON_CALL)) {
-        return legacy_call(z, sc, fc, out);
-    }
     if (type_called(z->env, fc) != NULL) {
         return type_call(z, sc, fc, out);
     }

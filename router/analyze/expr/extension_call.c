@@ -38,7 +38,7 @@ struct status *extension_resolve(struct analyzer *z, const char *schema, struct 
     TRY(st);
     TRY(z->env->is_sealed ? sealed_check_function(*out) : NULL);
     extension_needed(z, (*out)->id);
-    *out = func_with_search_rules(z->env, func_with_text_rules(*out, z->env->is_legacy_text));
+    *out = func_with_search_rules(z->env, *out);
     return NULL;
 }
 
@@ -59,6 +59,6 @@ struct status *extension_resolve_op(struct analyzer *z, struct slice op, type_oi
     }
     TRY(st);
     extension_needed(z, (*out)->id);
-    *out = func_with_search_rules(z->env, func_with_text_rules(*out, z->env->is_legacy_text));
+    *out = func_with_search_rules(z->env, *out);
     return NULL;
 }

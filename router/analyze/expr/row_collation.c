@@ -240,7 +240,7 @@ static const char *locale_within(const struct plan_env *env, struct query *q, in
                                  struct expr *const *values, uint32_t collation)
 {
     struct ordering o = {.type = single(values[0]->type), .collation = collation};
-    if (env->is_legacy_comparison || env->catalog == NULL) {
+    if (env->catalog == NULL) {
         return NULL;
     }
     SCOPED_ARENA(scratch);

@@ -35,10 +35,6 @@ Sherd__V1__IndexCode *index_code_survey(const struct catalog *c, struct arena *a
                                         size_t nsettings);
 /* Whether the table's index_code, if it has one, describes this catalog. */
 bool index_code_is_current(const struct catalog *c, const Sherd__V1__TableDesc *t);
-/* Whether the routines in this key of t can meet a field or a domain that has a collation. An old
- * key ignores those (collate_declared()), so it may differ from the same call in a query. */
-bool key_ignores_collations(const struct catalog *c, const Sherd__V1__TableDesc *t,
-                            const char *sql);
 /* 42P17 if the words of the routine's body show that it cannot run sealed. */
 struct status *index_code_check(const struct plan_env *env,
                                 const Sherd__V1__RoutineDesc *d) STATUS_MUST_CHECK;

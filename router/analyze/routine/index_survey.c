@@ -13,7 +13,6 @@
 #include "catalog/extension.h"
 #include "catalog/routine_names.h"
 #include "catalog/search_objects.h"
-#include "catalog/text_rules.h"
 #include "sql/calls.h"
 #include "sql/spatial/index.h"
 
@@ -552,8 +551,11 @@ bool index_code_is_current(const struct catalog *c, const Sherd__V1__TableDesc *
                                   slice_make(was->fingerprint.data, was->fingerprint.len));
 }
 
-static bool has_collation(const struct catalog *c, const Sherd__V1__TypeDesc *t)
+bool type_declares_collation(const struct catalog *c, const Sherd__V1__TypeDesc *t)
 {
+    if (t == NULL) {
+        return false;
+    }
     bool has = t->base_type != 0 && t->collation != 0 && t->collation != COLLATION_DEFAULT;
     for (size_t i = 0; !has && i < t->n_fields; i++) {
         uint32_t collation = t->fields[i]->dropped ? 0 : collation_of_field(c, t, i);
@@ -562,16 +564,11 @@ static bool has_collation(const struct catalog *c, const Sherd__V1__TypeDesc *t)
     return has;
 }
 
-bool key_ignores_collations(const struct catalog *c, const Sherd__V1__TableDesc *t, const char *sql)
+/* Whether the routines in this key of t can meet a field or a domain that has a collation. */
+static bool key_meets_collations(const struct catalog *c, const Sherd__V1__TableDesc *t,
+                                 const Sherd__V1__IndexCode *code, const char *sql)
 {
-    const Sherd__V1__TableDesc *holder = key_table(c, t, sql);
-    struct plan_env rules = {.catalog = (struct catalog *)(uintptr_t)c};
-    table_expr_set_rules(&rules, t, sql);
-    if (holder == NULL || holder->index_code == NULL || !rules.is_legacy_comparison) {
-        return false;
-    }
     SCOPED_ARENA(a);
-    const Sherd__V1__IndexCode *code = holder->index_code;
     struct survey s = {
         .env = {.catalog = (struct catalog *)(uintptr_t)c, .database_id = t->database_id},
         .a = a,
@@ -588,13 +585,13 @@ bool key_ignores_collations(const struct catalog *c, const Sherd__V1__TableDesc 
         }
     }
     survey_along_path(&s);
-    bool ignores = false;
-    for (size_t at = 0; !ignores && at < s.found.len; at += sizeof(uint32_t)) {
+    bool meets = false;
+    for (size_t at = 0; !meets && at < s.found.len; at += sizeof(uint32_t)) {
         const Sherd__V1__TypeDesc *type = catalog_type_by_id(c, get_u32(s.found.data + at));
-        ignores = type != NULL && has_collation(c, type);
+        meets = type_declares_collation(c, type);
     }
     survey_deinit(&s);
-    return ignores;
+    return meets;
 }
 
 /* ---- what the words of a body give away ---- */
@@ -635,26 +632,29 @@ static bool has_word_among(const char *text, const char *const *list)
 /* Whether the text may hold a pattern, or a call of casefold(), whose results have changed. */
 static bool may_match_differently(const struct plan_env *env, struct arena *a, const char *text)
 {
-    enum regex_rules rules = regex_rules_of(env, a, COLLATION_DEFAULT);
     bool has_pattern = strchr(text, '~') != NULL || strcasestr(text, "regex") != NULL ||
                        strcasestr(text, "similar") != NULL || strcasestr(text, "substring") != NULL;
-    return (has_pattern && regex_rules_matter(rules, slice_str(text))) ||
-           (rules == REGEX_RULES_ASCII && strcasestr(text, "casefold") != NULL);
+    return regex_is_ascii(env, a, COLLATION_DEFAULT) &&
+           ((has_pattern && regex_ascii_matters(slice_str(text))) ||
+            strcasestr(text, "casefold") != NULL);
 }
 
-void key_warn_of_old_routines(const struct plan_env *env, const Sherd__V1__TableDesc *t,
-                              const char *sql)
+bool text_has_implied_equality(const char *text)
+{
+    return has_word_among(text, (const char *[]){"in", "distinct", NULL});
+}
+
+bool routines_may_compare_otherwise(const struct plan_env *env, const Sherd__V1__TableDesc *t,
+                                    const char *sql)
 {
     static const char *const changed[] = {"in", "distinct", "collate", NULL};
     const Sherd__V1__TableDesc *holder = key_table(env->catalog, t, sql);
-    struct plan_env rules = *env;
-    table_expr_set_rules(&rules, t, sql);
-    if (holder == NULL || holder->index_code == NULL || !rules.is_legacy_comparison) {
-        return;
+    if (holder == NULL || holder->index_code == NULL) {
+        return true;
     }
     SCOPED_ARENA(a);
     bool may_differ = has_word_among(sql, changed) ||
-                      key_ignores_collations(env->catalog, t, sql) ||
+                      key_meets_collations(env->catalog, t, holder->index_code, sql) ||
                       collation_order(a, collation_get(env, a, COLLATION_DEFAULT)) != NULL;
     for (size_t i = 0; i < t->n_columns; i++) {
         may_differ |= t->columns[i]->collation != 0 &&
@@ -670,15 +670,7 @@ void key_warn_of_old_routines(const struct plan_env *env, const Sherd__V1__Table
                           may_match_differently(env, a, d->statements[k]->query_sql);
         }
     }
-    if (may_differ) {
-        struct status *st = status_sql(
-            INVALID, "01000",
-            "a function in a key of \"%s\" may compare by the rules of an earlier release",
-            holder->name);
-        st = status_hint(st,
-                         "REINDEX an index. For a partition key, copy the rows into a new table.");
-        env_notice(env, st, "WARNING");
-    }
+    return may_differ;
 }
 
 /* The word at `at` follows FROM or the like. Variables and WITH queries are named elsewhere too. */

@@ -1,14 +1,18 @@
 /* Finds the functions of a table whose results depend on the release: on its rules of comparison
- * (catalog/text_rules.h), or on its libraries. */
+ * (analyze/expr/old_rules.h), or on its libraries. */
 #ifndef ROUTER_ANALYZE_KEY_RULES_H
 #define ROUTER_ANALYZE_KEY_RULES_H
 
 #include "router/env.h"
 
-/* `sql` is a key of t that calls a function which is not inlined. The types in its body are not known
- * before it runs, so this warns unless the words of the bodies and the collations exclude a difference. */
-void key_warn_of_old_routines(const struct plan_env *env, const Sherd__V1__TableDesc *t,
-                              const char *sql);
+/* `sql` is a stored expression of t that calls routines. The types in their bodies are not known before
+ * they run, so this is true unless their words and the collations exclude a difference from release 0.10. */
+bool routines_may_compare_otherwise(const struct plan_env *env, const Sherd__V1__TableDesc *t,
+                                    const char *sql);
+/* Whether the text has the word IN or DISTINCT. */
+bool text_has_implied_equality(const char *text);
+/* Whether a domain, or a field of a composite type, is declared with a collation. t may be NULL. */
+bool type_declares_collation(const struct catalog *c, const Sherd__V1__TypeDesc *t);
 /* Whether a routine that t calls can reach GEOS or PROJ, under any search path. */
 bool routine_uses_spatial_library(const struct plan_env *env, const Sherd__V1__TableDesc *t,
                                   uint32_t routine_id);

@@ -381,7 +381,7 @@ static struct status *set_of_leaf(struct evaluation *x, const struct key_cond *c
     if ((c->accepts & KEY_NULL) != 0) {
         TRY(set_append(x, set, interval_at(before(x, c->column, DATUM_NULL))));
     }
-    if (c->accepts == KEY_NOT_NULL || (n < 0 && c->kind == KEY_LEGACY)) {
+    if (c->accepts == KEY_NOT_NULL) {
         return set_append(x, set, all_values(&x->s->key_columns[c->column]));
     }
     struct key_interval common = whole_column;

@@ -42,7 +42,6 @@
 #include "bulk/sorter.h"
 #include "catalog/acl.h"
 #include "catalog/partition.h"
-#include "catalog/text_rules.h"
 #include "deferred_detach.h"
 #include "exec/trigger/triggers.h"
 #include "foreign_group.h"
@@ -424,8 +423,15 @@ static struct status *statement_of(const struct exec *x, const struct event *l, 
         }
     }
     for (size_t i = 0; i < c->n_ordinals; i++) {
-        bool is_legacy = foreign_ignores_fields(x->env.catalog, l->check.fk, c->ordinals[i]);
-        buf_printf(b, " %s %s(", i == 0 ? "WHERE" : "AND", is_legacy ? LEGACY_COMPARISON_CALL : "");
+        if (foreign_ignores_fields(x->env.catalog, l->check.fk, c->ordinals[i])) {
+            /* = would also find the children of another row, which that key keeps apart. */
+            struct status *st = status_sql(
+                INVALID, "55000", "the action of foreign key \"%s\" needs a rebuild of index \"%s\"",
+                c->name, l->check.fk->parent_index->name);
+            return status_hint(st, "If equal rows prevent that, drop the foreign key, delete them, "
+                                   "and add it again.");
+        }
+        buf_printf(b, " %s (", i == 0 ? "WHERE" : "AND");
         analyze_put_name(b, child->columns[c->ordinals[i]]->name);
         buf_printf(b, (int)i == varying ? " = ANY($%zu))" : " = $%zu)", i + 1);
     }

@@ -155,9 +155,9 @@ static void a_text_changes_its_case_as_its_single_bytes_do(void **state)
         enum text_case to = i / 256 < 9 ? CASE_LOWER : CASE_UPPER;
         SCOPED_BUF(whole);
         SCOPED_BUF(single);
-        MUST(case_convert(&whole, slice_make(text, sizeof(text)), to, false));
+        MUST(case_convert(&whole, slice_make(text, sizeof(text)), to));
         for (size_t at = 0; at < sizeof(text); at++) {
-            MUST(case_convert(&single, slice_make(text + at, 1), to, false));
+            MUST(case_convert(&single, slice_make(text + at, 1), to));
         }
         assert_true(slice_eq(buf_slice(&whole), buf_slice(&single)));
     }

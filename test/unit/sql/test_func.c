@@ -276,7 +276,7 @@ static void huge_results_are_refused_not_built(void **state)
     arena_destroy(a);
 }
 
-static void only_the_legacy_engine_refuses_nested_repetitions(void **state)
+static void nested_repetitions_are_matched(void **state)
 {
     (void)state;
     struct arena *a = arena_create(0);
@@ -286,8 +286,6 @@ static void only_the_legacy_engine_refuses_nested_repetitions(void **state)
                            value(a, "text", "^(a|aa)+$"));
     MUST(expr_eval_const(&ctx, e, &d));
     assert_false(d.i);
-    e->func = func_with_text_rules(e->func, true);
-    REFUSED("54001", expr_eval_const(&ctx, e, &d));
     arena_destroy(a);
 }
 
@@ -311,7 +309,7 @@ int main(void)
         cmocka_unit_test(damaged_utf8_stays_within_bounds),
         cmocka_unit_test(no_function_stumbles_over_extreme_values),
         cmocka_unit_test(huge_results_are_refused_not_built),
-        cmocka_unit_test(only_the_legacy_engine_refuses_nested_repetitions),
+        cmocka_unit_test(nested_repetitions_are_matched),
         cmocka_unit_test(session_functions_need_a_session),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -5,6 +5,7 @@
 #include "base/fiber.h"
 #include "base/loop_uv.h"
 #include "regex/regex.h"
+#include "sql/text/regex_rules.h"
 
 enum { LONG = 100000, VERY_LONG = 3 << 20 };
 
@@ -228,18 +229,24 @@ static void a_needle_is_found_across_windows(void **state)
     }
 }
 
-/* Shards of older releases compute lower() with the legacy table when they get its id. */
-static void the_encoded_id_means_the_legacy_twin(void **state)
+/* The codes are those of 1.0.0-rc.1, where the plain id of lower() asks for the rules of release 0.4. */
+static void codes_mean_the_same_as_in_the_previous_release(void **state)
 {
     (void)state;
-    enum { LOWER = 870, LENGTH = 1317 };
-    const struct func_def *unicode = func_by_id(LOWER);
-    const struct func_def *legacy = func_with_text_rules(unicode, true);
-    assert_true(legacy->is_legacy_text && !unicode->is_legacy_text);
-    assert_int_equal(func_code(legacy), LOWER);
-    assert_ptr_equal(func_by_code(LOWER), legacy);
-    assert_ptr_equal(func_by_code(func_code(unicode)), unicode);
-    assert_ptr_equal(func_with_text_rules(func_by_id(LENGTH), true), func_by_code(LENGTH));
+    enum { LOWER = 870, LENGTH = 1317, MATCHES = 1254 };
+    enum { CORRECTED = 1 << 16, UNICODE_REGEX = 1 << 19, ASCII_REGEX = 1 << 20 };
+    const struct func_def *matches = func_by_id(MATCHES);
+    assert_int_equal(func_code(func_by_id(LOWER)), CORRECTED + LOWER);
+    assert_int_equal(func_code(func_with_ascii_regex(matches)), ASCII_REGEX + MATCHES);
+    assert_ptr_equal(func_by_code(UNICODE_REGEX + MATCHES), matches);
+    assert_null(func_by_code(LOWER));
+    assert_null(func_by_code(MATCHES));
+    assert_null(func_by_code(CORRECTED + LENGTH));
+    for (size_t i = 0; i < func_count(); i++) {
+        const struct func_def *twin = func_with_ascii_regex(func_at(i));
+        assert_ptr_equal(func_by_code(func_code(func_at(i))), func_at(i));
+        assert_ptr_equal(func_by_code(func_code(twin)), twin);
+    }
 }
 
 int main(void)
@@ -250,7 +257,7 @@ int main(void)
         cmocka_unit_test(a_pattern_is_charged_to_its_session),
         cmocka_unit_test(pieces_join_without_a_seam),
         cmocka_unit_test(a_needle_is_found_across_windows),
-        cmocka_unit_test(the_encoded_id_means_the_legacy_twin),
+        cmocka_unit_test(codes_mean_the_same_as_in_the_previous_release),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -14,7 +14,6 @@ sherd_packages:
   - liblz4-1
   - libmicrohttpd12
   - libmpfr6
-  - libpcre2-8-0
   - libexpat1
   - libpq5
   - libprotobuf-c1

@@ -1,21 +1,20 @@
 /*
- * Release 0.11 corrected regular expressions, and older keys must keep their results. So each function
- * that runs a pattern has a twin, with the same id, for each of the corrected rules.
+ * Under the collation "C", only ASCII characters have a class or a case. Each function that runs a
+ * pattern has a twin for that, with the same id.
  */
 #ifndef SQL_TEXT_REGEX_RULES_H
 #define SQL_TEXT_REGEX_RULES_H
 
 struct func_def;
 
-enum regex_rules {
-    REGEX_RULES_ORIGINAL, /* In a pattern that only Perl accepts, \x in brackets takes two digits. */
-    REGEX_RULES_UNICODE,  /* There too, \x, \u and \U have PostgreSQL's meaning. */
-    REGEX_RULES_ASCII,    /* In addition, only ASCII characters have a class or a case. */
-};
-
-/* The twin of f with these rules, or f if it has none. */
-const struct func_def *func_with_regex_rules(const struct func_def *f, enum regex_rules rules);
+/* Whether the second argument of f is a pattern, or a path that can hold one. f may be NULL. */
+bool func_runs_pattern(const struct func_def *f);
+/* The twin of f, or f if it has none. */
+const struct func_def *func_with_ascii_regex(const struct func_def *f);
 /* f may be NULL. */
-enum regex_rules func_regex_rules(const struct func_def *f);
+bool func_has_ascii_regex(const struct func_def *f);
+
+/* Whether f converts case or runs a pattern, and gave other results up to release 0.4. */
+bool func_has_corrected_results(const struct func_def *f);
 
 #endif
