@@ -28,7 +28,8 @@ static struct status *as_in_statement(struct analyzer *z, const Sherd__V1__Table
     struct plan_env own = *z->env; /* The text is no part of the statement's. */
     own.literals = NULL;
     own.trace = NULL;
-    return analyze_table_pattern(z->f, &own, t, sql, z->a, out);
+    /* In parentheses, it is not recognized as the text of the index. */
+    return analyze_table_pattern(z->f, &own, t, arena_printf(z->a, "(%s)", sql), z->a, out);
 }
 
 static bool equates_alike(const char *named, const Sherd__V1__IndexColumn *key)

@@ -35,11 +35,10 @@ void pl_context_of(const struct plan_env *env, struct pl_context *out)
         .controls_key = env->controls.key,
         .role = env_user(env).role,
         .flags = (uint32_t)(env->refuses_policies | env->is_replica << 2 |
-                            env->avoids_inlining << 4 |
-                            env->hides_own_indexes << 6 | env->is_sealed << 7 |
-                            env->postgres_version << 16 | env->avoids_pushdown << 9 |
-                            env->avoids_indexes << 10 | env->avoids_plan_cache << 11 |
-                            env->avoids_catalog_shortcuts << 13),
+                            env->avoids_inlining << 4 | env->hides_own_indexes << 6 |
+                            env->is_sealed << 7 | env->postgres_version << 16 |
+                            env->avoids_pushdown << 9 | env->avoids_indexes << 10 |
+                            env->avoids_plan_cache << 11 | env->avoids_catalog_shortcuts << 13),
         .npath = (uint32_t)env->search_path_count};
     memcpy(out->path, env->search_path, sizeof(*out->path) * out->npath);
 }

@@ -423,7 +423,7 @@ static void make_immutable(struct expr **node, UNUSED void *ctx)
         (e->args[JSON_ARG_OPTIONS]->value.i & JSON_READS_TIME) != 0) {
         bool is_attempt = e->func->scalar == fn_sql_json_attempt;
         uint32_t id = is_attempt ? FUNC_ID_JSON_ATTEMPT : FUNC_ID_JSON_QUERY;
-        e->func = 
+        e->func =
             func_has_ascii_regex(e->func) ? func_with_ascii_regex(func_by_id(id)) : func_by_id(id);
     }
 }

@@ -358,8 +358,8 @@ static bool has_dissimilar_fields(struct analyzer *z, struct expr *const *pair)
 {
     struct target_list x = {0};
     struct target_list y = {0};
-    if (pair[0]->type != TYPE_RECORD ||
-        !record_fields(z, pair[0], &x) || !record_fields(z, pair[1], &y)) {
+    if (pair[0]->type != TYPE_RECORD || !record_fields(z, pair[0], &x) ||
+        !record_fields(z, pair[1], &y)) {
         return false;
     }
     bool has = false;

@@ -35,7 +35,7 @@ struct status *database_locales(struct ddl *d, const PgQuery__CreatedbStmt *s,
  * and decides whether its entries are covering. */
 struct status *index_set_order(struct ddl *d, const Sherd__V1__TableDesc *t,
                                Sherd__V1__IndexDesc *ix) STATUS_MUST_CHECK;
-/* The same for an index that is about to be rebuilt. It also gets the cluster's text rules
+/* The same for an index that is about to be rebuilt. It also gets today's text rules
  * (analyze/expr/old_rules.h), for which t may get virtual columns. */
 struct status *index_renew_rules(struct ddl *d, Sherd__V1__TableDesc *t,
                                  Sherd__V1__IndexDesc *ix) STATUS_MUST_CHECK;
