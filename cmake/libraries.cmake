@@ -19,6 +19,15 @@ if(NOT debian_12)
   add_link_options(-Wl,--disable-new-dtags)
 endif()
 
+# The time zones that sherdd embeds.
+set(tzdata_list ${CMAKE_SOURCE_DIR}/cmake/pinned/tzdata.txt)
+file(SHA256 ${tzdata_list} tzdata_hash)
+string(SUBSTRING ${tzdata_hash} 0 12 tzdata_hash)
+set(tzdata_prefix ${CMAKE_SOURCE_DIR}/build/pinned/tzdata-${tzdata_hash})
+execute_process(COMMAND ${CMAKE_SOURCE_DIR}/cmake/pinned/prepare.sh ${tzdata_list} all ${tzdata_prefix} COMMAND_ERROR_IS_FATAL ANY)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${tzdata_list} ${tzdata_prefix}/packages.txt)
+set(SHERD_ZONEINFO ${tzdata_prefix}/usr/share/zoneinfo)
+
 # Sets `out` to the link items for a library: its archive in a target that sherd_link_in() was called for, else its shared form.
 # Tests keep the shared forms, since ICU alone would add 35 MB to each of them.
 function(sherd_either_form out shared)

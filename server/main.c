@@ -13,6 +13,7 @@
  * standard error), 2 wrong usage, 3 the node has been removed from its cluster.
  */
 #include "node.h"
+#include "base/zone_set.h"
 #include "node_encryption.h"
 #include "node_stores.h"
 
@@ -39,6 +40,7 @@
 #include "rejoin.h"
 #include "salvage.h"
 #include "security.h"
+#include "sql/zones.h"
 #include "temporary.h"
 #include "verdict/verdict.h"
 #include "witness.h"
@@ -569,6 +571,7 @@ int main(int argc, char **argv)
     account_survive_defects();
     stack_catch_overflows();
     crash_catch();
+    zone_host_set_fallback(zones_shipped());
     struct status *st = is_temporary ? temporary_create(&m.temporary) : NULL;
     if (st == NULL) {
         st = is_temporary ? temporary_configure(m.temporary, m.settings, &m.node.config)

@@ -13,6 +13,7 @@
 #include "health.h"
 #include "links/links.h"
 #include "log_sweep.h"
+#include "metadata/rule_set.h"
 #include "migrations/migrations.h"
 #include "node_disk.h"
 #include "node_encryption.h"
@@ -45,7 +46,7 @@
 #include "base/store/sizes.h"
 #include "base/store_hot.h"
 #include "base/turn.h"
-#include "base/zone.h"
+#include "base/zone_set.h"
 #include "metadata/cluster_time.h"
 #include "metadata/eager_relays.h"
 #include "metadata/lead.h"
@@ -54,6 +55,7 @@
 #include "replication/witness.h"
 #include "router/history.h"
 #include "sql/spatial/versions.h"
+#include "sql/zones.h"
 #include "store_folders.h"
 #include "verdict/verdict.h"
 #include "witness.h"
@@ -194,7 +196,7 @@ static struct status *enroll(struct fiber *f, struct node *n)
     q.node->knows_from = rpc_node_version(n->rpc)->from;
     q.node->knows_to = rpc_node_version(n->rpc)->to;
     q.node->tzdata = arena_alloc(a, ZONE_VERSION_MAX);
-    zone_data_version(q.node->tzdata);
+    zone_host_version(q.node->tzdata);
     q.cluster_id = n->identity.cluster_id;
     Sherd__V1__MetaJoinReply *r = NULL;
     struct status *st = meta_call(f, n->meta, RPC_META_JOIN, &q, a, (void **)&r);
@@ -513,6 +515,22 @@ static void geos_changed(struct meta_listener *l, struct slice key, struct slice
     spatial_geos_follow_cluster(!deleted);
 }
 
+/* The node's other loops and its catalogs get each change after this. A standby loses the key if its primary has none. */
+static void rule_set_changed(struct meta_listener *l, struct slice key, struct slice value,
+                             bool deleted)
+{
+    (void)l;
+    (void)key;
+    SCOPED_ARENA(a);
+    arena_set_account(a, NULL);
+    Sherd__V1__RuleSet *rules = NULL;
+    bool is_damaged =
+        !deleted &&
+        status_consume(pb_unpack(&sherd__v1__rule_set__descriptor, a, value, (void **)&rules));
+    zone_set_make_newest(deleted ? zone_set_host()
+                                 : zone_set_open(is_damaged ? value : pb_slice(rules->zones)));
+}
+
 static struct status *start_metadata(struct fiber *f, struct node *n)
 {
     const struct config *c = n->config;
@@ -548,6 +566,9 @@ static struct status *start_metadata(struct fiber *f, struct node *n)
     n->geos_listener =
         (struct meta_listener){.prefix = slice_str(SPATIAL_GEOS_NEW_KEY), .changed = geos_changed};
     meta_listen(n->meta, &n->geos_listener);
+    n->rule_set_listener =
+        (struct meta_listener){.prefix = slice_str(RULE_SET_KEY), .changed = rule_set_changed};
+    meta_listen(n->meta, &n->rule_set_listener);
     meta_seat_follow(n->seat, n->meta);
     links_follow(n->links, n->meta);
     node_loops_add_metadata(f, &n->loops, n->meta);
@@ -792,6 +813,7 @@ void node_stop(struct fiber *f, struct node *n)
     links_unfollow(n->links);
     if (n->meta != NULL) {
         meta_unlisten(&n->geos_listener);
+        meta_unlisten(&n->rule_set_listener);
     }
     meta_client_destroy(f, n->meta);
     n->meta = NULL;

@@ -100,6 +100,7 @@ struct node {
     uint64_t machine;             /* machine.h */
     struct status *unconfirmed;   /* why the start waits on this machine (copies.h); or NULL */
     struct meta_listener geos_listener;
+    struct meta_listener rule_set_listener;
 };
 
 /* Brings all roles up. Errors name the thing and the remedy; what was started stays for

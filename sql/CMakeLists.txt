@@ -12,6 +12,17 @@ list(APPEND SQL_SOURCES ${CMAKE_CURRENT_BINARY_DIR}/spatial_ref_sys.c)
 set_source_files_properties(spatial/grids.c PROPERTIES COMPILE_DEFINITIONS "PROJ_FILES=${SHERD_PROJ_FILES}")
 set_source_files_properties(spatial/library.c PROPERTIES COMPILE_DEFINITIONS "SYSTEM_LIBRARIES=\"/usr/lib/${CMAKE_LIBRARY_ARCHITECTURE}\"")
 
+# The shipped time zones are packed from a pinned package, whatever tzdata this machine has.
+list(FILTER SQL_SOURCES EXCLUDE REGEX "/make_zones\\.c$")
+sherd_executable(sherd_make_zones SOURCES datetime/make_zones.c LINK sherd::base)
+set_target_properties(sherd_make_zones PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR})
+file(GLOB zone_code ${CMAKE_SOURCE_DIR}/base/zone/*)
+add_custom_command(OUTPUT zones.packed COMMAND sherd_make_zones ${SHERD_ZONEINFO} zones.packed
+  DEPENDS ${zone_code} ${SHERD_ZONEINFO}/tzdata.zi VERBATIM COMMENT "tzdata: the shipped time zones")
+list(APPEND SQL_SOURCES ${CMAKE_CURRENT_BINARY_DIR}/zones.packed)
+set_source_files_properties(datetime/zones.c PROPERTIES
+  COMPILE_OPTIONS --embed-dir=${CMAKE_CURRENT_BINARY_DIR} OBJECT_DEPENDS ${CMAKE_CURRENT_BINARY_DIR}/zones.packed)
+
 sherd_library(sql
   SOURCES ${SQL_SOURCES}
   LINK sherd::base

@@ -10,6 +10,12 @@ checksum=$1 path=$2 file=$3
 # A day on which Debian had all pinned files. Move it forward with a new pin.
 snapshot=${SHERD_DEBIAN_SNAPSHOT-http://snapshot.debian.org/archive/debian/20261227T000000Z}
 
+suffix=
+if [[ $path == pool/updates/* ]]; then # Security updates have an archive of their own.
+    suffix=-security
+    snapshot=${snapshot/\/archive\/debian\//\/archive\/debian-security\/}
+fi
+
 has_checksum() {
     [ -f "$1" ] && [ "$(sha256sum <"$1")" = "$checksum  -" ]
 }
@@ -21,7 +27,7 @@ mirrors() {
     codename=$(sed -n 's/^VERSION_CODENAME=//p' /etc/os-release)
     # shellcheck disable=SC2016 # apt expands these fields.
     apt-get indextargets --no-release-info --format '$(REPO_URI) $(RELEASE)' 'Created-By: Packages' 'Component: main' |
-        awk -v codename="$codename" '($2 == codename || $2 ~ /^(old)*stable$|^testing$/) && !seen[$1]++ { print $1 }' || true
+        awk -v suites="^($codename|(old)*stable|testing)$suffix\$" '$2 ~ suites && !seen[$1]++ { print $1 }' || true
     [ -z "$snapshot" ] || echo "$snapshot"
 }
 

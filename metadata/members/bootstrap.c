@@ -19,6 +19,8 @@
 #include "keys.h"
 #include "metadata/bases.h"
 #include "metadata/node_slots.h"
+#include "metadata/rule_set.h"
+#include "sql/zones.h"
 
 #include <stdio.h>
 
@@ -176,6 +178,9 @@ static struct status *fill(struct meta_batch *b, struct arena *a, const struct m
     buf_clear(&key);
     meta_batch_allocate(b, META_ID_SHARD, FIRST_SHARD_ID);
     fill_catalog(b, a, &key);
+    if (version >= version_of(FEATURE_RULE_SETS)) {
+        meta_batch_put(b, slice_str(RULE_SET_KEY), pb_pack_in(rule_set_make(a, zones_shipped()), a));
+    }
     buf_deinit(&key);
     buf_deinit(&cluster);
     return NULL;

@@ -172,6 +172,7 @@ static const struct message_classes messages[] = {
      {{FIELD_PLAIN, "version comment schema module_pathname required no_relocate relocatable "
                     "superuser trusted"}}},
     {MESSAGE(extension_script), {{FIELD_PLAIN, "source target start length"}}},
+    {MESSAGE(rule_set), {{FIELD_PLAIN, "zones_version zones zones_id"}}},
     {MESSAGE(role_desc),
      {{FIELD_OWN_ID, "oid"},
       {FIELD_ROLE, "group_ids group_names admin_ids admin_names"},

@@ -109,7 +109,7 @@ static bool has_keys(struct router *r, const char *prefix)
 static struct status *check_zone(const char *name)
 {
     struct zone zone;
-    struct status *st = setting_read_zone(name, &zone);
+    struct status *st = setting_read_zone(NULL, name, &zone);
     if (status_is(st, STATUS_IO)) {
         return st;
     }
@@ -123,7 +123,7 @@ static int64_t next_due_ms(const record *x, int64_t after_ms)
     struct cron_pattern pattern;
     struct zone zone;
     if (status_consume(cron_pattern_parse(x->pattern, &pattern)) ||
-        status_consume(setting_read_zone(x->zone, &zone))) {
+        status_consume(setting_read_zone(NULL, x->zone, &zone))) {
         return 0;
     }
     return cron_pattern_next(&pattern, &zone, after_ms);

@@ -2,6 +2,7 @@
  * statements and cursors of the one that asks. */
 #include "system_call.h"
 
+#include "base/zone_set.h"
 #include "session/identity.h"
 #include "session/settings/node_settings.h"
 #include "session/settings/setting_rows.h"
@@ -394,25 +395,19 @@ FILL(pg_settings)
 /* What its TimeZone may be. */
 FILL(pg_timezone_names)
 {
+    FILL_UNUSED(f);
     struct row_maker m;
     rows_begin(&m, x, rows, "pg_catalog", "pg_timezone_names");
-    for (int i = 0;; i++) {
+    const struct zone_set *zones = io_zones(x->env.io);
+    for (size_t i = 0;; i++) {
         const char *name = NULL;
-        struct status *st = zone_name_at(i, &name);
-        if (st != NULL && !zone_is_absent(st)) {
-            return st;
-        }
-        if (status_consume(st) || name == NULL) {
+        TRY(zone_set_name_at(zones, i, &name));
+        if (name == NULL) {
             break;
         }
         struct zone zone;
         bool is_found;
-        TRY(i % 16 == 0 ? fiber_yield(f) : NULL); /* the first time each is a file to read */
-        st = zone_find(slice_str(name), &zone, &is_found);
-        if (st != NULL && !zone_is_absent(st)) {
-            return st;
-        }
-        status_free(st);
+        TRY(zone_find(zones, slice_str(name), &zone, &is_found));
         if (is_found) {
             struct zone_span now = zone_at(&zone, x->txn_now_us / 1000000 + UNIX_SECONDS_2000);
             put_text(&m, name);

@@ -7,6 +7,7 @@
 #include "base/mem.h"
 #include "base/metrics_transient.h"
 #include "base/scoped.h"
+#include "base/zone_set.h"
 #include "metadata/cluster_time.h"
 #include "router/geos_change.h"
 
@@ -223,7 +224,7 @@ void verdict_start(struct fiber *f, struct node *n)
     struct verdict_watch *v = n->verdict = MEM_NEW(struct verdict_watch);
     gate_init(&v->fiber_gone);
     v->self_check = self_check_create();
-    zone_data_version(v->keys.tzdata);
+    zone_host_version(v->keys.tzdata);
     v->keys.libm = math_fingerprint();
     shared_keys_take_password(&v->keys, n, n->config->password);
     shared_keys_read_file(f, &v->keys, n);

@@ -644,7 +644,7 @@ static struct status *series_timestamp(struct eval_ctx *ctx, const struct datum 
     int64_t v = args[0].i;
     struct named_zone named;
     if (nargs > 3) {
-        TRY(datetime_zone(datum_slice(&args[3]), &named));
+        TRY(datetime_zone(io_zones(ctx->io), datum_slice(&args[3]), &named));
         z = &named.zone;
     }
     if (sign == 0) {

@@ -82,8 +82,8 @@ enum time_unit unit_of_word(struct slice word);
 enum time_unit unit_of_field(struct slice word);
 
 /* "EST", "msk". It fails as zone_find() does. */
-struct status *zone_abbreviation(struct slice word, struct named_zone *out,
-                                 bool *out_is_found) STATUS_MUST_CHECK;
+struct status *zone_abbreviation(const struct zone_set *zones, struct slice word,
+                                 struct named_zone *out, bool *out_is_found) STATUS_MUST_CHECK;
 /* "+02", "-03:30", "+00:53:28": east of UTC. */
 void offset_format(int32_t offset_s, struct buf *out);
 

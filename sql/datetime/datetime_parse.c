@@ -407,7 +407,7 @@ static enum parse_result take_zone_name(struct parsed *s, struct slice t, int *m
 {
     *mask = HAS_ZONE;
     s->zone = (struct named_zone){0};
-    s->zone_failure = zone_find(t, &s->zone.zone, &s->has_named_zone);
+    s->zone_failure = zone_find(s->io->zones, t, &s->zone.zone, &s->has_named_zone);
     if (s->zone_failure != NULL) {
         return PARSE_UNREADABLE_ZONE;
     }
@@ -467,7 +467,7 @@ static enum parse_result take_word(struct parsed *s, const struct token *t,
     int value = 0;
     *mask = 0;
     bool is_zone;
-    s->zone_failure = zone_abbreviation(t->text, &zone, &is_zone);
+    s->zone_failure = zone_abbreviation(s->io->zones, t->text, &zone, &is_zone);
     if (s->zone_failure != NULL) {
         return PARSE_UNREADABLE_ZONE;
     }
@@ -550,10 +550,6 @@ static enum parse_result take_word(struct parsed *s, const struct token *t,
         break;
     default: { /* perhaps a zone's name of letters only */
         enum parse_result r = take_zone_name(s, t->text, mask);
-        if (zone_is_absent(s->zone_failure)) { /* Without tzdata, any wrong word would end here. */
-            status_free(s->zone_failure);
-            s->zone_failure = NULL;
-        }
         return r == PARSE_OK || s->zone_failure != NULL ? r : PARSE_SYNTAX;
     }
     }

@@ -114,7 +114,8 @@ struct pictured {
     bool has_zone;
     int32_t east_s;
 };
-struct status *datetime_from_picture(struct slice text, struct slice picture,
+struct status *datetime_from_picture(const struct zone_set *zones, struct slice text,
+                                     struct slice picture,
                                      struct pictured *out) STATUS_MUST_CHECK;
 enum { STEP_WORK = 256 }; /* what next_step() costs, for text/pace.h */
 

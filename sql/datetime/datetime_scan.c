@@ -31,6 +31,7 @@ struct scanned {
 };
 
 struct scan {
+    const struct zone_set *zones;
     struct slice text;
     const char *p;    /* ends with a zero byte */
     int skipped;      /* blanks before a field, more than the picture has */
@@ -238,7 +239,7 @@ static struct status *take_zone(struct scan *s)
     }
     for (size_t len = strnlen(s->p, ABBREVIATION_MAX); len > 0; len--) {
         bool is_found;
-        TRY(zone_abbreviation(slice_make(s->p, len), &s->f.named_zone, &is_found));
+        TRY(zone_abbreviation(s->zones, slice_make(s->p, len), &s->f.named_zone, &is_found));
         if (is_found) {
             s->f.has_named_zone = true;
             s->f.zone_sign = 0;
@@ -616,14 +617,16 @@ static struct status *meaning_of(const struct scanned *f, struct slice text, int
     return NULL;
 }
 
-static struct status *scan_text(struct slice text, struct slice picture, bool is_standard,
-                                struct scanned *out, int64_t *out_date, int64_t *out_time)
+static struct status *scan_text(const struct zone_set *zones, struct slice text,
+                                struct slice picture, bool is_standard, struct scanned *out,
+                                int64_t *out_date, int64_t *out_time)
 {
     struct picture pic = {.p = picture.data, .end = picture.data + picture.len};
     struct buf copy = {0};
     buf_put_slice(&copy, text);
     buf_put_u8(&copy, 0);
-    struct scan s = {.text = slice_make(copy.data, text.len),
+    struct scan s = {.zones = zones,
+                     .text = slice_make(copy.data, text.len),
                      .p = (const char *)copy.data,
                      .is_exact = is_standard,
                      .is_standard = is_standard};
@@ -639,12 +642,13 @@ static struct status *scan_text(struct slice text, struct slice picture, bool is
     return NULL;
 }
 
-struct status *timestamp_from_char(const struct zone *z, struct slice text, struct slice picture,
+struct status *timestamp_from_char(const struct type_io *io, struct slice text, struct slice picture,
                                    int64_t *out)
 {
     struct scanned f;
     int64_t date, time;
-    TRY(scan_text(text, picture, false, &f, &date, &time));
+    const struct zone *z = io != NULL ? io->zone : NULL;
+    TRY(scan_text(io_zones(io), text, picture, false, &f, &date, &time));
     int64_t offset = f.zone_sign * (f.zone_hour * INT64_C(3600) + f.zone_minute * INT64_C(60));
     __int128 us = (__int128)date * USECS_PER_DAY + time - (__int128)offset * USECS_PER_SEC;
     if (us < TIMESTAMP_MIN || us >= TIMESTAMP_END) {
@@ -663,7 +667,7 @@ struct status *date_from_char(struct slice text, struct slice picture, int64_t *
 {
     struct scanned f;
     int64_t time;
-    TRY(scan_text(text, picture, false, &f, out, &time));
+    TRY(scan_text(NULL, text, picture, false, &f, out, &time)); /* A date ignores the zone. */
     if (!date_in_range(*out)) {
         TRY(utf8_check(text));
         return status_sql(INVALID, "22008", "date out of range: \"%.*s\"",
@@ -697,12 +701,13 @@ static struct status *type_of_picture(struct slice picture, struct pictured *out
     return NULL;
 }
 
-struct status *datetime_from_picture(struct slice text, struct slice picture, struct pictured *out)
+struct status *datetime_from_picture(const struct zone_set *zones, struct slice text,
+                                     struct slice picture, struct pictured *out)
 {
     struct scanned f;
     int64_t date, time;
     TRY(type_of_picture(picture, out));
-    TRY(scan_text(text, picture, true, &f, &date, &time));
+    TRY(scan_text(zones, text, picture, true, &f, &date, &time));
     if (!date_in_range(date) ||
         (out->type == TYPE_TIMESTAMP && date >= TIMESTAMP_END / USECS_PER_DAY)) {
         return status_sql(INVALID, "22008", "%s out of range", type_find(out->type)->name);

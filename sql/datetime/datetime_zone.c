@@ -128,7 +128,8 @@ static bool has_word(const char *words, struct slice word)
     return false;
 }
 
-struct status *zone_abbreviation(struct slice word, struct named_zone *out, bool *out_is_found)
+struct status *zone_abbreviation(const struct zone_set *zones, struct slice word,
+                                 struct named_zone *out, bool *out_is_found)
 {
     *out_is_found = false;
     *out = (struct named_zone){0};
@@ -145,21 +146,22 @@ struct status *zone_abbreviation(struct slice word, struct named_zone *out, bool
     for (size_t i = 0; i < sizeof zone_words / sizeof *zone_words; i++) {
         if (slice_is_word(word, zone_words[i].word)) {
             out->abbreviation = zone_words[i].word;
-            return zone_find(slice_str(zone_words[i].zone), &out->zone, out_is_found);
+            return zone_find(zones, slice_str(zone_words[i].zone), &out->zone, out_is_found);
         }
     }
     return NULL;
 }
 
-struct status *datetime_zone(struct slice name, struct named_zone *out)
+struct status *datetime_zone(const struct zone_set *zones, struct slice name,
+                             struct named_zone *out)
 {
     bool is_found;
-    TRY(zone_abbreviation(name, out, &is_found));
+    TRY(zone_abbreviation(zones, name, out, &is_found));
     if (is_found) {
         return NULL;
     }
     out->abbreviation = NULL;
-    TRY(zone_find(name, &out->zone, &is_found));
+    TRY(zone_find(zones, name, &out->zone, &is_found));
     if (is_found) {
         return NULL;
     }
@@ -191,17 +193,13 @@ static const char daylight_words[] =
     "clst edt eest eetdst egst fjst fnst idt kdt kgst mdt mest mesz metdst msd must ndt nzdt pdt "
     "pkst pmdt pyst sadt ulast uyst uzst wadt wdt wetdst wgst yekst";
 
-/* Adds one of the three columns. A word whose zone this system lacks has no row. */
+/* Adds one of the three columns. A word whose zone the set lacks has no row. */
 static struct status *add_abbreviation(struct eval_ctx *ctx, struct slice word, int64_t column,
                                        struct datum *rows, int *io_count)
 {
     struct named_zone n;
     bool is_found;
-    struct status *st = zone_abbreviation(word, &n, &is_found);
-    if (st != NULL && !zone_is_absent(st)) {
-        return st;
-    }
-    status_free(st);
+    TRY(zone_abbreviation(io_zones(ctx->io), word, &n, &is_found));
     if (!is_found) {
         return NULL;
     }

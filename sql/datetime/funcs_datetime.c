@@ -429,15 +429,25 @@ FUNC(fn_date_trunc_iv)
     return put_interval(ctx, &r, out);
 }
 
-static struct status *parse_zone(UNUSED struct arena *a, struct slice name, void *out)
+struct zone_in_set {
+    const struct zone_set *zones; /* The caller sets it. */
+    struct named_zone zone;
+};
+
+static struct status *parse_zone(UNUSED struct arena *a, struct slice name, void *io_found)
 {
-    return datetime_zone(name, out);
+    struct zone_in_set *found = io_found;
+    return datetime_zone(found->zones, name, &found->zone);
 }
 
 static struct status *named_zone_of(struct eval_ctx *ctx, const struct datum *name,
                                     struct named_zone *out)
 {
-    return func_parse(ctx, ctx->arena, parse_zone, datum_slice(name), out, sizeof(*out));
+    struct zone_in_set found = {.zones = io_zones(ctx->io)};
+    TRY(func_parse(ctx, ctx->arena, parse_zone, datum_slice(name), &found, sizeof(found)));
+    *out = found.zone;
+    return found.zones == io_zones(ctx->io) ? NULL
+                                            : datetime_zone(io_zones(ctx->io), datum_slice(name), out);
 }
 
 FUNC(fn_date_trunc_zone)
@@ -544,13 +554,14 @@ FUNC(fn_make_timestamptz)
 }
 
 /* "+2" is two hours east here, not as in POSIX. */
-static struct status *zone_argument(struct slice name, struct named_zone *out)
+static struct status *zone_argument(const struct zone_set *zones, struct slice name,
+                                    struct named_zone *out)
 {
     const uint8_t *p = name.data, *end = name.data + name.len;
     int offset_s;
     *out = (struct named_zone){0};
     if (name.len == 0 || (*p != '+' && *p != '-' && (*p < '0' || *p > '9'))) {
-        return datetime_zone(name, out);
+        return datetime_zone(zones, name, out);
     }
     if (*p != '+' && *p != '-') {
         return status_hint(status_sql(INVALID, "22023",
@@ -564,7 +575,7 @@ static struct status *zone_argument(struct slice name, struct named_zone *out)
                           (int)name.len, (const char *)name.data);
     }
     if (r != PARSE_OK || p != end) {
-        return datetime_zone(name, out);
+        return datetime_zone(zones, name, out);
     }
     zone_fixed(offset_s, &out->zone);
     return NULL;
@@ -575,7 +586,7 @@ FUNC(fn_make_timestamptz_at)
     struct named_zone z;
     int64_t local;
     TRY(make_timestamp(args[0].i, args[1].i, args[2].i, args[3].i, args[4].i, args[5].f, &local));
-    TRY(zone_argument(datum_slice(&args[6]), &z));
+    TRY(zone_argument(io_zones(ctx->io), datum_slice(&args[6]), &z));
     return shift(local, -named_zone_offset_us(&z, local, true), &out->i);
 }
 
@@ -623,7 +634,7 @@ FUNC(fn_to_char_iv)
 
 FUNC(fn_to_timestamp)
 {
-    return timestamp_from_char(func_zone(ctx), datum_slice(&args[0]), datum_slice(&args[1]),
+    return timestamp_from_char(ctx->io, datum_slice(&args[0]), datum_slice(&args[1]),
                                &out->i);
 }
 

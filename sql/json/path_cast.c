@@ -141,17 +141,18 @@ struct path_item path_datetime(struct arena *a, type_oid type, int64_t time, int
     return x;
 }
 
-static struct status *read_iso(struct arena *a, const struct path *p, struct slice text,
+static struct status *read_iso(struct eval_ctx *ctx, const struct path *p, struct slice text,
                                struct pictured *out)
 {
     static const char *const dates[] = {"yyyy-mm-dd\"T\"", "yyyy-mm-dd ", ""};
     static const char *const zones[] = {"", "TZH", "TZH:TZM", "TZ"};
     const char *fraction = memchr(text.data, '.', text.len) != NULL ? ".US" : "";
-    bool is_read = !status_consume(datetime_from_picture(text, slice_str("yyyy-mm-dd"), out));
+    const struct zone_set *set = io_zones(ctx->io);
+    bool is_read = !status_consume(datetime_from_picture(set, text, slice_str("yyyy-mm-dd"), out));
     for (int i = 0; i < 3 * 4 && !is_read; i++) {
         const char *picture =
-            arena_printf(a, "%sHH24:MI:SS%s%s", dates[i / 4], fraction, zones[i % 4]);
-        is_read = !status_consume(datetime_from_picture(text, slice_str(picture), out));
+            arena_printf(ctx->arena, "%sHH24:MI:SS%s%s", dates[i / 4], fraction, zones[i % 4]);
+        is_read = !status_consume(datetime_from_picture(set, text, slice_str(picture), out));
     }
     if (is_read) {
         return NULL;
@@ -187,9 +188,9 @@ static struct status *to_datetime(struct eval_ctx *ctx, const struct path *p,
     struct slice text = jsonb_string(x->v);
     struct pictured t = {0};
     if (p->bytes.data != NULL) {
-        TRY(datetime_from_picture(text, p->bytes, &t));
+        TRY(datetime_from_picture(io_zones(ctx->io), text, p->bytes, &t));
     } else {
-        TRY(read_iso(ctx->arena, p, text, &t));
+        TRY(read_iso(ctx, p, text, &t));
     }
     type_oid from = !t.has_zone ? t.type : t.type == TYPE_TIME ? TYPE_TIMETZ : TYPE_TIMESTAMPTZ;
     type_oid to = type_of_method(p->kind, from);

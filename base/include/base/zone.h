@@ -1,10 +1,9 @@
 /*
- * Time zones: by name from the system's tzdata, or by a POSIX rule such as
+ * Time zones: by name from a zone set (base/zone_set.h), or by a POSIX rule such as
  * 'CET-1CEST,M3.5.0,M10.5.0'.
  *
- * A zone is a value: it can be copied, and needs no end. What is read from tzdata's files (RFC
- * 8536) is kept for the life of the process and never changes, so any thread may use it. The
- * process's own time zone plays no part and is never set.
+ * A zone is a value: it can be copied, and needs no end. A set lives as long as the process and
+ * never changes, so any thread may use it. The process's own time zone plays no part and is never set.
  */
 #ifndef BASE_ZONE_H
 #define BASE_ZONE_H
@@ -37,6 +36,7 @@ struct zone_rule {
 };
 
 struct zone_file;
+struct zone_set;
 
 struct zone {
     const struct zone_file *file; /* NULL: the rule alone */
@@ -44,11 +44,12 @@ struct zone {
     char name[ZONE_NAME_MAX + 1]; /* as tzdata spells it */
 };
 
-/* In any case. An error (IO) means that tzdata is missing, unreadable or damaged on this host, and
- * the next call tries again. UTC and rules need no tzdata. */
-struct status *zone_find(struct slice name, struct zone *out, bool *out_is_found) STATUS_MUST_CHECK;
-/* Whether such an error only means that the host has no tzdata, or has left out that zone. */
-bool zone_is_absent(const struct status *st);
+/* The name may be in any case. A NULL set means the node's newest. An error means that the set is
+ * damaged, or is the host's and cannot be read. */
+struct status *zone_find(const struct zone_set *set, struct slice name, struct zone *out,
+                         bool *out_is_found) STATUS_MUST_CHECK;
+/* A hash of what the zone's clocks show at all times. It is 0 for a POSIX rule, which no set changes. */
+uint64_t zone_digest(const struct zone *z);
 /* So many seconds east of UTC for ever, by the name that POSIX gives it: "<+02>-02". */
 void zone_fixed(int32_t offset_s, struct zone *out);
 /* Always zero, and called UTC. */
@@ -66,11 +67,6 @@ bool zone_by_abbreviation(const struct zone *z, const char *abbreviation, int64_
 /* The first change after that time; false: there is none. */
 bool zone_next_change(const struct zone *z, int64_t unix_s, int64_t *out);
 
-/* Names in tzdata's folder, most of them zones, in order; NULL after the last. They live as long as
- * the process. The host may have left out their files. */
-struct status *zone_name_at(int i, const char **out) STATUS_MUST_CHECK;
-/* Of the system's tzdata: "2025b"; empty when it does not say. Reads a file. */
-enum { ZONE_VERSION_MAX = 32 };
-void zone_data_version(char out[ZONE_VERSION_MAX]);
+enum { ZONE_VERSION_MAX = 32 }; /* the room for a version of tzdata, such as "2026f" */
 
 #endif

@@ -211,6 +211,9 @@
     /* A dropped database whose keys are still being deleted: metadata/tombstones.h */ \
     X(TOMBSTONE, "deaddb/", "<u32 id>", BYTES("empty"), CLUSTER, \
       WATCHED, STANDBY, OMITTED, OMITTED, DEFINITION, WAITS, EXPIRES, KEPT) \
+    /* The cluster's time zones: metadata/rule_set.h */ \
+    X(RULE_SET, "rules/current", "", MESSAGE(rule_set), CLUSTER, \
+      DECODED, STANDBY, OMITTED, OMITTED, DEFINITION, ALLOWS, STAYS, KEPT) \
     /* The GEOS of the cluster (sql/spatial/versions.h), and "geos/checked" (geos_change.c) */ \
     X(GEOS, "geos/", "<version>", BYTES("1"), CLUSTER, \
       WATCHED, STANDBY, OMITTED, OMITTED, COPIED, ALLOWS, STAYS, KEPT)

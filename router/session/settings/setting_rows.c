@@ -871,7 +871,7 @@ static struct status *interval_zone(const char *text, struct zone *out)
     return check_offset(NULL, (double)iv.us / 3600e6, out);
 }
 
-struct status *setting_read_zone(const char *value, struct zone *out)
+struct status *setting_read_zone(const struct zone_set *zones, const char *value, struct zone *out)
 {
     char *end;
     if (strncasecmp(value, "interval", 8) == 0) {
@@ -882,7 +882,7 @@ struct status *setting_read_zone(const char *value, struct zone *out)
         return check_offset(NULL, hours, out);
     }
     bool is_found;
-    TRY(zone_find(slice_str(value), out, &is_found));
+    TRY(zone_find(zones, slice_str(value), out, &is_found));
     if (!is_found) {
         return status_sql(INVALID, "22023", "%s", "");
     }
@@ -896,7 +896,7 @@ struct status *setting_read_zone(const char *value, struct zone *out)
 static struct status *check_zone(const char *value, char **out)
 {
     struct zone z;
-    struct status *why = setting_read_zone(value, &z);
+    struct status *why = setting_read_zone(NULL, value, &z);
     if (why != NULL) {
         struct status *st = bad_value("TimeZone", value);
         if (status_is(why, STATUS_UNSUPPORTED) || status_is(why, STATUS_IO)) {

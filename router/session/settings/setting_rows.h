@@ -11,6 +11,7 @@
 #include "base/status.h"
 
 struct zone;
+struct zone_set;
 
 enum setting_kind {
     SETTING_TEXT,
@@ -67,6 +68,7 @@ struct status *setting_parse_ms(const char *name, const char *value,
 bool setting_in_unit(const struct setting_def *d, const char *value, double *out);
 /* Values as setting_check() gives them, read back. */
 void setting_read_datestyle(const char *value, uint8_t *style, uint8_t *order);
-struct status *setting_read_zone(const char *value, struct zone *out) STATUS_MUST_CHECK;
+struct status *setting_read_zone(const struct zone_set *zones, const char *value,
+                                 struct zone *out) STATUS_MUST_CHECK;
 
 #endif

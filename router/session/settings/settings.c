@@ -442,7 +442,7 @@ static void read_io(struct session *s)
     static const char *const styles[] = {"postgres", "postgres_verbose", "sql_standard",
                                          "iso_8601"};
     struct type_io *io = &s->io;
-    struct status *st = setting_read_zone(session_setting(s, "timezone"), &s->zone);
+    struct status *st = setting_read_zone(s->io.zones, session_setting(s, "timezone"), &s->zone);
     ASSERT(st == NULL); /* it was checked when it was set */
     io->zone = zone_is_utc(&s->zone) ? NULL : &s->zone;
     setting_read_datestyle(session_setting(s, "datestyle"), &io->date_style, &io->date_order);
@@ -460,7 +460,7 @@ static void read_io(struct session *s)
 
 struct status *settings_read_all(struct session *s)
 {
-    TRY(setting_read_zone(session_setting(s, "timezone"), &s->zone));
+    TRY(setting_read_zone(s->io.zones, session_setting(s, "timezone"), &s->zone));
     s->values.is_known = false;
     read_io(s);
     return NULL;

@@ -78,7 +78,13 @@ struct named_zone {
     const char *abbreviation; /* by which it was named, if that has changed its meaning; or NULL */
 };
 /* 'Europe/Berlin', 'EST', 'CET-1CEST', '+02' (west, as POSIX has it). 22023 when unknown. */
-struct status *datetime_zone(struct slice name, struct named_zone *out) STATUS_MUST_CHECK;
+struct status *datetime_zone(const struct zone_set *zones, struct slice name,
+                             struct named_zone *out) STATUS_MUST_CHECK;
+/* In which names are looked up. io may be NULL. */
+static inline const struct zone_set *io_zones(const struct type_io *io)
+{
+    return io != NULL ? io->zones : NULL;
+}
 /* East of UTC, at that time: of UTC, or as a clock there shows it. */
 int64_t named_zone_offset_us(const struct named_zone *n, int64_t ts, bool is_local);
 /* What a clock there shows. out_span: or NULL. */
@@ -164,7 +170,7 @@ struct status *timestamp_to_char(int64_t ts, const struct zone_span *span, struc
 struct status *interval_to_char(const struct interval *iv, struct slice picture,
                                 struct buf *out) STATUS_MUST_CHECK;
 /* To UTC from what a clock in z shows, unless the text has an offset. */
-struct status *timestamp_from_char(const struct zone *z, struct slice text, struct slice picture,
+struct status *timestamp_from_char(const struct type_io *io, struct slice text, struct slice picture,
                                    int64_t *out) STATUS_MUST_CHECK;
 
 #endif

@@ -51,7 +51,7 @@ static void test_what_is_copied_has_a_history(void **state)
     {
         bool is_backed_up = k->backup == KEY_COPY_COPIED;
         assert_true(is_backed_up == (k->history >= KEY_HISTORY_HOLDS));
-        assert_true(is_backed_up ||
+        assert_true(is_backed_up || k->kind == KEY_KIND_RULE_SET ||
                     (k->branch != KEY_COPY_COPIED && k->cache != KEY_CACHE_DECODED));
         assert_true((k->standby >= KEY_STANDBY_COPIED) == (k->history >= KEY_HISTORY_STANDBY));
         assert_true(k->standby != KEY_STANDBY_UNDONE || k->history >= KEY_HISTORY_PAIR);

@@ -101,10 +101,10 @@ static void zones_by_offset_and_abbreviation(void **state)
                  {"2", -7200},    {"msk", 10800}, {"EST5", -18000}};
     struct named_zone z;
     for (size_t i = 0; i < sizeof zones / sizeof *zones; i++) {
-        assert_null(datetime_zone(slice_str(zones[i].text), &z));
+        assert_null(datetime_zone(NULL, slice_str(zones[i].text), &z));
         assert_int_equal(named_zone_offset_us(&z, 0, false), zones[i].offset * USECS_PER_SEC);
     }
-    struct status *st = datetime_zone(slice_str("Mars/Olympus"), &z);
+    struct status *st = datetime_zone(NULL, slice_str("Mars/Olympus"), &z);
     assert_string_equal(st->sqlstate, "22023");
     status_free(st);
 }

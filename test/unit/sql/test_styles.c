@@ -178,7 +178,7 @@ static void gives_what_postgresql_gives(void **state)
         struct arena *a = arena_create(0);
         struct zone z;
         bool is_found;
-        assert_null(zone_find(slice_str(cases[i].zone), &z, &is_found));
+        assert_null(zone_find(NULL, slice_str(cases[i].zone), &z, &is_found));
         assert_true(is_found);
         struct type_io io = {.zone = &z,
                              .date_style = (uint8_t)cases[i].date_style,
@@ -214,7 +214,7 @@ static void every_style_reads_what_it_writes(void **state)
     for (int i = 0; i < 20000; i++) {
         struct zone z;
         bool is_found;
-        assert_null(zone_find(slice_str(zones[rng_below(&r, 6)]), &z, &is_found));
+        assert_null(zone_find(NULL, slice_str(zones[rng_below(&r, 6)]), &z, &is_found));
         assert_true(is_found);
         struct type_io io = {.zone = &z, .date_order = (uint8_t)rng_below(&r, 2)};
         int64_t back, ts = (int64_t)rng_below(&r, 3155760000) * USECS_PER_SEC; /* to 2100 */
