@@ -54,6 +54,7 @@
 #include "replication/homes.h"
 #include "replication/witness.h"
 #include "router/history.h"
+#include "sql/exact_math.h"
 #include "sql/spatial/versions.h"
 #include "sql/zones.h"
 #include "store_folders.h"
@@ -527,6 +528,7 @@ static void rule_set_changed(struct meta_listener *l, struct slice key, struct s
     bool is_damaged =
         !deleted &&
         status_consume(pb_unpack(&sherd__v1__rule_set__descriptor, a, value, (void **)&rules));
+    math_use_exact(!deleted);
     zone_set_make_newest(deleted ? zone_set_host()
                                  : zone_set_open(is_damaged ? value : pb_slice(rules->zones)));
 }
