@@ -1,8 +1,9 @@
 # Where the third-party libraries come from, and which of them are linked into the programs that are shipped.
 #
-# raft, ICU, the stemmer, GEOS and PROJ decide stored bytes or consensus, so every build has the versions of Debian 12. There, they
+# raft, ICU, the stemmer and PROJ decide stored bytes or consensus, so every build has the versions of Debian 12. There, they
 # are the system's packages. On any other system the same packages are unpacked under build/pinned, where all presets share them.
-# LevelDB and libpg_query are compiled from source (leveldb.cmake, pg_query/). All other libraries are the system's.
+# LevelDB and libpg_query are compiled from source (leveldb.cmake, pg_query/), and GEOS is conda-forge's (spatial/geos.sh).
+# All other libraries are the system's.
 
 file(STRINGS /etc/os-release debian_12 REGEX "^VERSION_CODENAME=bookworm$")
 if(NOT debian_12)

@@ -52,7 +52,8 @@ install(FILES cmake/pg_query/copyright DESTINATION ${CMAKE_INSTALL_DATADIR}/sher
 install(DIRECTORY ${SHERD_SPATIAL_LIBRARIES} DESTINATION lib/sherd COMPONENT server)
 install(DIRECTORY ${SHERD_PROJ_DATA} DESTINATION share/sherd COMPONENT server)
 install(FILES cmake/spatial/notice.txt DESTINATION ${CMAKE_INSTALL_DATADIR}/sherd/licenses RENAME spatial.txt COMPONENT server)
-install(FILES ${SHERD_NEW_GEOS}/copyright DESTINATION ${CMAKE_INSTALL_DATADIR}/sherd/licenses RENAME geos.txt COMPONENT server OPTIONAL)
+install(FILES cmake/spatial/copyright DESTINATION ${CMAKE_INSTALL_DATADIR}/sherd/licenses RENAME geos.txt COMPONENT server)
+install(FILES /usr/share/common-licenses/LGPL-2.1 DESTINATION ${CMAKE_INSTALL_DATADIR}/sherd/licenses RENAME LGPL-2.1.txt COMPONENT server)
 
 install(TARGETS sherd COMPONENT client)
 install(FILES ${made}/sherd.1 DESTINATION ${CMAKE_INSTALL_MANDIR}/man1 COMPONENT client)

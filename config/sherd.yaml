@@ -150,9 +150,6 @@ sql:
   # A directory with further grids for ST_Transform, as GTX or NTv2 files (docs/reference/sql/spatial.md).
   # It is read at start, and must have the same files on all nodes.
   grids_dir:
-  # The version of GEOS, 3.11.1 or 3.13.1; the same on all nodes. Default: the one that the cluster was created with.
-  # After a change, indexes that call GEOS or PROJ need a REINDEX (docs/reference/sql/spatial.md).
-  geos_version:
   # Rules for logins, in place of auth; the first that matches applies (docs/operating/security.md). For example:
   #   - {network: 10.0.0.0/16, user: app, database: shop, method: scram}
   # The methods ldap, jwt and oauth have further keys (docs/operating/logins.md).

@@ -162,10 +162,8 @@ def main() -> None:
             pack(work / name, out / f"{name}.tar.gz", 6)
             print(out / run("npm", "pack", "--silent", "--pack-destination", out, work / "npm").strip())
             programs = (arguments.build / part for part in ("bin/sherdd", "bin/sherd", "lib/libsherd.so"))
-            # ldd finds the system's libgeos for this copy of libgeos_c, and both have the same source.
-            libraries = libraries_of(*programs, arguments.build / "lib/sherd/spatial/libgeos_c.so.1")
-            new_geos = list((ROOT / "build/geos" / platform.machine()).glob("*.orig.tar.*"))
-            library_sources.pack(notices.packages_of(libraries.values()), new_geos, out / f"sherd-{version}-library-sources.tar")
+            libraries = libraries_of(*programs)
+            library_sources.pack(notices.packages_of(libraries.values()), out / f"sherd-{version}-library-sources.tar")
 
 
 if __name__ == "__main__":

@@ -31,8 +31,8 @@ hosts=(ansible-core buildah systemd-container debootstrap openssh-client iproute
 # Other systems than Debian 12 lack the pinned libraries, which the build unpacks under build/ (cmake/libraries.cmake), and
 # PostgreSQL 15 with PostGIS, which is unpacked below. They need the libraries that it uses instead.
 if grep -qx VERSION_CODENAME=bookworm /etc/os-release; then
-    build+=(libraft-dev libstemmer-dev libicu-dev libgeos-dev libproj-dev)
-    upgrades+=(libpg-query-dev)
+    build+=(libraft-dev libstemmer-dev libicu-dev libproj-dev)
+    upgrades+=(libpg-query-dev libgeos-dev)
     tests+=(postgresql-client-15 postgresql-contrib postgresql-15 postgresql-15-wal2json postgresql-15-postgis-3
             openjdk-17-jdk-headless)
     apps+=(libevent-2.1-7 libc-ares2 pgcopydb)

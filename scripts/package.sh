@@ -11,7 +11,6 @@ esac
 grep -qx VERSION_CODENAME=bookworm /etc/os-release ||
     echo "warning: packages built here need this system's C library or a newer one. Build releases on Debian 12." >&2
 scripts/install-packages.sh
-cmake/spatial/geos.sh --compile
 SHERD_LTO=ON scripts/build.sh release
 scripts/check-search-paths.sh build/release/bin/{sherdd,sherd} build/release/lib/{libsherd.so,sherd/spatial/*}
 cpack --config build/release/CPackConfig.cmake

@@ -34,7 +34,6 @@
 #include "base/tcp.h"
 #include "metadata/key_kinds.h"
 #include "router/tokens.h"
-#include "sql/spatial/versions.h"
 #include "sql/spatial/worker.h"
 #include "console/console.h"
 #include "rejoin.h"
@@ -415,9 +414,6 @@ static int check_config(const char *path, const struct config_settings *settings
     if (st == NULL) {
         st = log_check(c->logger);
     }
-    if (st == NULL) {
-        st = spatial_geos_configure(c->geos_version);
-    }
     if (st == NULL && c->key_file != NULL) {
         struct secret_keys keys;
         st = status_wrap(secret_keys_read(c->key_file, &keys), "storage.key_file");
@@ -577,9 +573,6 @@ int main(int argc, char **argv)
         st = is_temporary ? temporary_configure(m.temporary, m.settings, &m.node.config)
              : is_dev     ? config_dev(data_dir, (uint16_t)sql_port, &m.settings, &m.node.config)
                           : config_load_with(config_path, &m.settings, &m.node.config);
-    }
-    if (st == NULL) {
-        st = spatial_geos_configure(m.node.config->geos_version);
     }
     if (st == NULL && m.node.config->grids_dir != NULL) {
         st = spatial_grids_add(m.node.config->grids_dir);

@@ -55,7 +55,6 @@
 #include "replication/witness.h"
 #include "router/history.h"
 #include "sql/exact_math.h"
-#include "sql/spatial/versions.h"
 #include "sql/zones.h"
 #include "store_folders.h"
 #include "verdict/verdict.h"
@@ -507,15 +506,6 @@ static bool is_eager(void)
     return getenv("SHERD_EAGER_LOAD") != NULL;
 }
 
-/* The key changes only in an empty cluster: at its creation, and when it becomes a standby. */
-static void geos_changed(struct meta_listener *l, struct slice key, struct slice value, bool deleted)
-{
-    (void)l;
-    (void)key;
-    (void)value;
-    spatial_geos_follow_cluster(!deleted);
-}
-
 /* The node's other loops and its catalogs get each change after this. A standby loses the key if its primary has none. */
 static void rule_set_changed(struct meta_listener *l, struct slice key, struct slice value,
                              bool deleted)
@@ -565,9 +555,6 @@ static struct status *start_metadata(struct fiber *f, struct node *n)
         timestamp_relay_make_eager();
     }
     n->meta = meta_client_create(n->rpc, seeds, count);
-    n->geos_listener =
-        (struct meta_listener){.prefix = slice_str(SPATIAL_GEOS_NEW_KEY), .changed = geos_changed};
-    meta_listen(n->meta, &n->geos_listener);
     n->rule_set_listener =
         (struct meta_listener){.prefix = slice_str(RULE_SET_KEY), .changed = rule_set_changed};
     meta_listen(n->meta, &n->rule_set_listener);
@@ -814,7 +801,6 @@ void node_stop(struct fiber *f, struct node *n)
     node_loops_stop_metadata(f, &n->loops);
     links_unfollow(n->links);
     if (n->meta != NULL) {
-        meta_unlisten(&n->geos_listener);
         meta_unlisten(&n->rule_set_listener);
     }
     meta_client_destroy(f, n->meta);

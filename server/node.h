@@ -99,7 +99,6 @@ struct node {
     uint64_t process;             /* A random number that identifies this start; never 0. */
     uint64_t machine;             /* machine.h */
     struct status *unconfirmed;   /* why the start waits on this machine (copies.h); or NULL */
-    struct meta_listener geos_listener;
     struct meta_listener rule_set_listener;
 };
 

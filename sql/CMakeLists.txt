@@ -11,6 +11,8 @@ set_source_files_properties(${CMAKE_CURRENT_BINARY_DIR}/spatial_ref_sys.c PROPER
 list(APPEND SQL_SOURCES ${CMAKE_CURRENT_BINARY_DIR}/spatial_ref_sys.c)
 set_source_files_properties(spatial/grids.c PROPERTIES COMPILE_DEFINITIONS "PROJ_FILES=${SHERD_PROJ_FILES}")
 set_source_files_properties(spatial/library.c PROPERTIES COMPILE_DEFINITIONS "SYSTEM_LIBRARIES=\"/usr/lib/${CMAKE_LIBRARY_ARCHITECTURE}\"")
+file(GLOB GEOS_SOURCES CONFIGURE_DEPENDS spatial/geos/*.c)
+set_source_files_properties(${GEOS_SOURCES} spatial/formats/tile.c PROPERTIES COMPILE_OPTIONS "-isystem;${SHERD_GEOS_HEADERS}")
 
 # The shipped time zones are packed from a pinned package, whatever tzdata this machine has.
 list(FILTER SQL_SOURCES EXCLUDE REGEX "/make_zones\\.c$")

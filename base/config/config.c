@@ -62,6 +62,14 @@ static struct status *parse_postgres_version(struct conf *c, struct conf_node *v
     return NULL;
 }
 
+/* The sample file of 1.0.0-rc.1 has this key with an empty value, which never gets here. */
+static struct status *refuse_geos_version(struct conf *c, struct conf_node *value,
+                                          const char *where, void *)
+{
+    return status_hint(conf_error(c, value, "\"%s\" has been removed", where),
+                       "Delete the key. Each release has one version of GEOS.");
+}
+
 static struct status *parse_directories(struct conf *c, struct conf_node *list, const char *where,
                                         void *target);
 
@@ -149,7 +157,7 @@ static const struct conf_key sql_keys[] = {
     STRING("password_file", password_file, PATH_BYTES),
     STRING("socket_dir", socket_dir, 80),
     STRING("grids_dir", grids_dir, PATH_BYTES),
-    STRING("geos_version", geos_version, PATH_BYTES),
+    CONF_PARSED_BY("geos_version", refuse_geos_version),
     CONF_PARSED_BY("access", config_rules_parse),
     CONF_PARSED_BY("proxies", config_proxies_parse),
     CONF_END,
@@ -841,7 +849,6 @@ void config_free(struct config *cfg)
     config_audit_destroy(cfg->audit);
     mem_free(cfg->socket_dir);
     mem_free(cfg->grids_dir);
-    mem_free(cfg->geos_version);
     mem_free(cfg->http_names);
     mem_free(cfg->tls_dir);
     mem_free(cfg->crl_file);

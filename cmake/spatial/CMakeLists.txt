@@ -5,27 +5,28 @@ if(SHERD_PINNED)
   set(top ${SHERD_PINNED}/usr)
 else()
   set(top ${CMAKE_SYSROOT}/usr)
-  pkg_check_modules(PINNED_SPATIAL REQUIRED geos=3.11.1 proj=9.1.1) # sql/spatial/versions.h
+  pkg_check_modules(PINNED_SPATIAL REQUIRED proj=9.1.1) # sql/spatial/versions.h
 endif()
 set(SHERD_SPATIAL_LIBRARIES ${CMAKE_BINARY_DIR}/lib/sherd/spatial)
 set(SHERD_PROJ_DATA ${CMAKE_BINARY_DIR}/share/sherd/proj)
 file(MAKE_DIRECTORY ${SHERD_SPATIAL_LIBRARIES})
 
-set(SHERD_SPATIAL_ORIGINALS ${top}/share/proj/proj.db)
-foreach(name libgeos.so.3.11.1 libgeos_c.so.1 libproj.so.25)
-  file(REAL_PATH ${top}/lib/${CMAKE_LIBRARY_ARCHITECTURE}/${name} original)
-  file(COPY_FILE ${original} ${SHERD_SPATIAL_LIBRARIES}/${name} ONLY_IF_DIFFERENT)
-  list(APPEND SHERD_SPATIAL_ORIGINALS ${original})
-endforeach()
+file(REAL_PATH ${top}/lib/${CMAKE_LIBRARY_ARCHITECTURE}/libproj.so.25 proj)
+file(COPY_FILE ${proj} ${SHERD_SPATIAL_LIBRARIES}/libproj.so.25 ONLY_IF_DIFFERENT)
+set(SHERD_SPATIAL_ORIGINALS ${top}/share/proj/proj.db ${proj})
 
-# The GEOS of new clusters. The server is compiled against the older header, whose functions this version has too.
-if(NOT CMAKE_CROSSCOMPILING)
-  execute_process(COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/geos.sh COMMAND_ERROR_IS_FATAL ANY)
-  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS geos.sh)
-endif()
-set(SHERD_NEW_GEOS ${CMAKE_SOURCE_DIR}/build/geos/${CMAKE_SYSTEM_PROCESSOR})
-file(GLOB new_geos ${SHERD_NEW_GEOS}/libgeos*)
-file(COPY ${new_geos} DESTINATION ${SHERD_SPATIAL_LIBRARIES})
+execute_process(COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/geos.sh ${CMAKE_SYSTEM_PROCESSOR} COMMAND_ERROR_IS_FATAL ANY)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS geos.sh)
+set(geos ${CMAKE_SOURCE_DIR}/build/geos/${CMAKE_SYSTEM_PROCESSOR})
+set(SHERD_GEOS_HEADERS ${geos}/include)
+# The whole folder is shipped, so another version must not stay in it.
+file(GLOB others RELATIVE ${SHERD_SPATIAL_LIBRARIES} ${SHERD_SPATIAL_LIBRARIES}/libgeos*)
+foreach(name IN LISTS others)
+  if(NOT EXISTS ${geos}/lib/${name})
+    file(REMOVE ${SHERD_SPATIAL_LIBRARIES}/${name})
+  endif()
+endforeach()
+file(COPY ${geos}/lib/ DESTINATION ${SHERD_SPATIAL_LIBRARIES})
 
 # The files are named, because a further grid in the system's folder would change results. Debian's three Swiss grids, of 10 MB,
 # are left out: proj.db spells their names differently, so PROJ never finds them.
@@ -63,4 +64,4 @@ target_include_directories(sherd_ext_proj SYSTEM INTERFACE ${top}/include)
 target_link_libraries(sherd_ext_proj INTERFACE ${SHERD_SPATIAL_LIBRARIES}/libproj.so.25
   -Wl,--push-state,--no-as-needed absent_tiff absent_curl-gnutls -Wl,--pop-state)
 
-return(PROPAGATE SHERD_SPATIAL_LIBRARIES SHERD_PROJ_DATA SHERD_PROJ_FILES SHERD_SPATIAL_ORIGINALS SHERD_NEW_GEOS)
+return(PROPAGATE SHERD_SPATIAL_LIBRARIES SHERD_PROJ_DATA SHERD_PROJ_FILES SHERD_SPATIAL_ORIGINALS SHERD_GEOS_HEADERS)

@@ -299,7 +299,7 @@ static struct status *give_up_rule(struct ddl *d, const Sherd__V1__TableDesc *t,
         hint = "cron.alter_job() can assign a role and activate them.";
     } else if (derived_is_spatial(x)) {
         result = "is restored unchanged";
-        hint = "Restore into a cluster with the original sql.geos_version and grids, or correct "
+        hint = "Restore into a cluster with the original release and grids, or correct "
                "the rows that sherd_check() lists. UPDATE ... SET column = DEFAULT computes a "
                "generated column again.";
     }

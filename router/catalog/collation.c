@@ -364,7 +364,7 @@ static struct status *index_libraries_check(const Sherd__V1__IndexDesc *ix)
         return status_hint(status_sql(INVALID, "55000",
                                       "index \"%s\" was built with %s, but this node has %s", ix->name,
                                       ix->spatial_libraries, SPATIAL_LIBRARIES),
-                           "Give all nodes the same release, sql.geos_version and grids, then REINDEX it.");
+                           "Give all nodes the same release and grids, then REINDEX it.");
     }
     return NULL;
 }

@@ -8,7 +8,6 @@
 #include "catalog/site.h"
 #include "ddl/ddl.h"
 #include "router_internal.h"
-#include "sql/spatial/versions.h"
 
 /* Its value is: u8 whether the newer GEOS is in use | u8 whether a change is pending | the u32 ids
  * of the tables that have been checked since. It is absent until the first change. */
@@ -27,14 +26,14 @@ static struct geos_state read_state(struct ddl *d)
     struct slice value = {0};
     uint64_t revision = 0;
     struct geos_state s = {0};
-    bool was_new = meta_get(d->router->meta, slice_str(SPATIAL_GEOS_NEW_KEY), NULL, NULL);
+    bool was_new = meta_get(d->router->meta, slice_str("geos/3.13.1"), NULL, NULL);
     if (meta_get(d->router->meta, slice_str(KEY), &value, &revision) && value.len >= HEAD_BYTES) {
         was_new = value.data[0] != 0;
         s.is_pending = value.data[1] != 0;
         s.checked = arena_copy(d->a, slice_make(value.data + HEAD_BYTES, value.len - HEAD_BYTES));
     }
     ddl_compare_revision(d, slice_str(KEY), revision);
-    return was_new == spatial_geos_is_new()
+    return was_new
                ? s
                : (struct geos_state){.is_changed = true, .is_pending = true};
 }
@@ -46,7 +45,7 @@ static struct status *write_state(struct ddl *d, bool is_pending, struct slice c
         return NULL;
     }
     SCOPED_BUF(value);
-    buf_put_u8(&value, spatial_geos_is_new());
+    buf_put_u8(&value, true);
     buf_put_u8(&value, is_pending);
     buf_put_slice(&value, checked);
     ddl_put_bytes(d, slice_str(KEY), arena_copy(d->a, buf_slice(&value)));

@@ -18,7 +18,6 @@
 #include "router_internal.h"
 
 #include "base/log.h"
-#include "sql/spatial/versions.h"
 
 #include <strings.h>
 
@@ -319,9 +318,6 @@ static struct status *make_defaults(struct ddl *d)
             database_put(d, defaults[i].id, defaults[i].schema_id,
                          database_new(d, defaults[i].name, ROLE_FIRST));
         }
-    }
-    if (spatial_geos_prefers_new()) {
-        ddl_put_bytes(d, slice_str(SPATIAL_GEOS_NEW_KEY), slice_str("1"));
     }
     ddl_must_not_exist(d, made);
     ddl_put_bytes(d, made, slice_str("1"));

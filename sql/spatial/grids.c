@@ -18,7 +18,7 @@
 #include <unistd.h>
 #include <xxhash.h>
 
-#define VERSIONS(geos) "GEOS " geos " and PROJ " SPATIAL_PROJ_VERSION
+#define BEFORE_PROJ "GEOS " SPATIAL_GEOS_VERSION " and PROJ "
 
 struct data_file {
     const char *name;
@@ -32,10 +32,10 @@ enum { OWN_COUNT = sizeof(own_files) / sizeof(*own_files), DECIMAL = 10 };
 
 static struct {
     const char *folder, *fingerprint;
-    const char *versions[2]; /* with the older and with the newer GEOS */
+    const char *versions;
     struct data_file *v;
     size_t n;
-} added = {.fingerprint = "", .versions = {VERSIONS(SPATIAL_GEOS_OLD), VERSIONS(SPATIAL_GEOS_NEW)}};
+} added = {.fingerprint = "", .versions = BEFORE_PROJ SPATIAL_PROJ_VERSION};
 
 static void add(const char *name, off_t size, uint64_t hash)
 {
@@ -101,9 +101,7 @@ struct status *spatial_grids_add(const char *folder)
     free((void *)entries);
     if (added.n > 0) {
         added.fingerprint = mem_printf("grids %016" PRIx64, hash);
-        for (int i = 0; i < 2; i++) {
-            added.versions[i] = mem_printf("%s (%s)", added.versions[i], added.fingerprint);
-        }
+        added.versions = mem_printf("%s (%s)", added.versions, added.fingerprint);
     }
     return st;
 }
@@ -115,7 +113,12 @@ const char *spatial_grids_fingerprint(void)
 
 const char *spatial_library_versions(void)
 {
-    return added.versions[spatial_geos_is_new()];
+    return added.versions;
+}
+
+const char *spatial_proj_version(void)
+{
+    return added.versions + strlen(BEFORE_PROJ);
 }
 
 const char *spatial_grids_folder(void)

@@ -17,7 +17,7 @@
 #define OWN_LIBRARIES "lib/sherd/spatial/"
 
 struct library {
-    const char *name, *release, *package, *file;
+    const char *name, *release, *file;
     const char *needs[3]; /* Own copies of these are loaded first, so the system's are not. */
     const char *(*release_of)(void *handle);
 };
@@ -35,23 +35,14 @@ static const char *release_of_proj(void *handle)
     return dlsym(handle, "pj_release");
 }
 
-static const struct library new_geos = {.name = "GEOS " SPATIAL_GEOS_NEW,
-                                        .release = SPATIAL_GEOS_NEW "-CAPI-1.19.2",
-                                        .package = "Debian 13's package libgeos-c1t64",
-                                        .file = "libgeos_c.so.1.19.2",
-                                        .needs = {"libgeos.so." SPATIAL_GEOS_NEW},
-                                        .release_of = release_of_geos};
-
 static const struct library libraries[] = {
-    [SPATIAL_GEOS] = {.name = "GEOS " SPATIAL_GEOS_OLD,
-                      .release = SPATIAL_GEOS_OLD "-CAPI-1.17.1",
-                      .package = "Debian 12's package libgeos-c1v5",
-                      .file = "libgeos_c.so.1",
-                      .needs = {"libgeos.so." SPATIAL_GEOS_OLD},
+    [SPATIAL_GEOS] = {.name = "GEOS " SPATIAL_GEOS_VERSION,
+                      .release = SPATIAL_GEOS_RELEASE,
+                      .file = "libgeos_c.so.1.20.5",
+                      .needs = {"libgeos.so." SPATIAL_GEOS_VERSION},
                       .release_of = release_of_geos},
     [SPATIAL_PROJ] = {.name = "PROJ " SPATIAL_PROJ_VERSION,
                       .release = "Rel. " SPATIAL_PROJ_VERSION ", December 1st, 2022",
-                      .package = "Debian 12's package libproj25",
                       .file = "libproj.so.25",
                       .needs = {"libtiff.so.6", "libcurl-gnutls.so.4"},
                       .release_of = release_of_proj},
@@ -59,9 +50,6 @@ static const struct library libraries[] = {
 
 enum { FAILURE_SHOWN_S = 60 };
 static _Atomic time_t failure_shown_until;
-
-static bool is_geos_configured;
-static _Atomic bool is_geos_new;
 
 static char own_data[PATH_MAX];
 static pthread_once_t data_once = PTHREAD_ONCE_INIT;
@@ -73,57 +61,16 @@ static bool find_own(const char *file, char out[PATH_MAX])
     return installation_find(relative, out);
 }
 
-struct status *spatial_geos_configure(const char *version)
-{
-    is_geos_configured = version != NULL;
-    is_geos_new = version != NULL && strcmp(version, SPATIAL_GEOS_NEW) == 0;
-    if (version != NULL && !is_geos_new && strcmp(version, SPATIAL_GEOS_OLD) != 0) {
-        return status_new(INVALID, "sql.geos_version must be %s or %s, not \"%s\"",
-                          SPATIAL_GEOS_OLD, SPATIAL_GEOS_NEW, version);
-    }
-    return NULL;
-}
-
-void spatial_geos_follow_cluster(bool is_new)
-{
-    if (!is_geos_configured) {
-        is_geos_new = is_new;
-    }
-}
-
-bool spatial_geos_prefers_new(void)
-{
-    char path[PATH_MAX];
-    /* A simulation has no workers, and must not depend on the installed files. */
-    return is_geos_configured ? is_geos_new : spatial_uses_workers && find_own(new_geos.file, path);
-}
-
-bool spatial_geos_is_new(void)
-{
-    return is_geos_new;
-}
-
-static const struct library *in_use(enum spatial_library which)
-{
-    return which == SPATIAL_GEOS && is_geos_new ? &new_geos : &libraries[which];
-}
-
-const char *spatial_geos_release(void)
-{
-    return in_use(SPATIAL_GEOS)->release;
-}
-
 static struct status *not_loaded(const struct library *library, const char *reason)
 {
     return status_sql(
         UNSUPPORTED, "58P01",
-        "could not load %s: %s; install the server again with its folder " OWN_LIBRARIES
-        ", or install %s",
-        library->name, reason, library->package);
+        "could not load %s: %s; install the server again with its folder " OWN_LIBRARIES,
+        library->name, reason);
 }
 
 /* Initializes std::cerr in the libstdc++ that the library uses, which is not the server's own copy.
- * The newer GEOS writes to it, and leaves this to libstdc++, which does it only from GCC 13 on. */
+ * GEOS writes to it, and leaves this to libstdc++, which does it only from GCC 13 on. */
 static void initialize_streams(void *handle)
 {
     void (*construct)(void *object) = NULL;
@@ -138,7 +85,7 @@ static void initialize_streams(void *handle)
 struct status *spatial_library_open(enum spatial_library which, void **out)
 {
     ASSERT(!spatial_uses_workers);
-    const struct library *library = in_use(which);
+    const struct library *library = &libraries[which];
     char path[PATH_MAX];
     for (const char *const *need = library->needs; *need != NULL; need++) {
         if (find_own(*need, path) && dlopen(path, RTLD_NOW | RTLD_LOCAL) == NULL) {
@@ -181,7 +128,7 @@ static struct status *check_present(const char *file)
 struct status *spatial_installation_check(void)
 {
     for (size_t i = 0; i < sizeof(libraries) / sizeof(*libraries); i++) {
-        const struct library *library = in_use((enum spatial_library)i);
+        const struct library *library = &libraries[i];
         TRY(check_present(library->file));
         for (const char *const *need = library->needs; *need != NULL; need++) {
             TRY(check_present(*need));

@@ -22,7 +22,7 @@ if [ ! -e "$sysroot/complete" ]; then
     "${apt[@]}" install -y --download-only --no-install-recommends libc6-dev libgrpc-dev libprotobuf-c-dev libuv1-dev libsnappy-dev \
         libboost-context-dev libyaml-dev libssl-dev libgmp-dev libmicrohttpd-dev zlib1g-dev libzstd-dev libcurl4-openssl-dev \
         libcrypt-dev libldap-dev libexpat1-dev libxml2-dev liblzma-dev libedit-dev uthash-dev libxxhash-dev liblz4-dev libisal-dev libjemalloc-dev libraft-dev \
-        libmpfr-dev libpq-dev libcjose-dev libjansson-dev libstemmer-dev libicu-dev libgeos-dev libproj-dev libjs-chart.js
+        libmpfr-dev libpq-dev libcjose-dev libjansson-dev libstemmer-dev libicu-dev libproj-dev libjs-chart.js
     for package in "$work"/apt/archives/*.deb; do
         dpkg-deb --extract "$package" "$sysroot"
     done

@@ -521,10 +521,9 @@ Sherd__V1__IndexCode *index_code_survey(const struct catalog *c, struct arena *a
     add_schema(&s, code, "public");
 
     survey_along_path(&s);
-    /* The older GEOS adds nothing, so the fingerprints of release 0.10 stay valid. A partitioned
-     * table has no entries to rebuild. */
-    if (spatial_geos_is_new() && t->partition_key == NULL && has_reached_spatial_library(&s)) {
-        buf_put_cstr(&s.facts, SPATIAL_GEOS_NEW);
+    /* A partitioned table has no entries to rebuild. */
+    if (t->partition_key == NULL && has_reached_spatial_library(&s)) {
+        buf_put_cstr(&s.facts, SPATIAL_GEOS_VERSION);
     }
     code->routine_id = ARENA_ARRAY(a, uint32_t, s.found.len);
     for (size_t at = 0; at < s.found.len; at += sizeof(uint32_t)) {

@@ -29,7 +29,7 @@ FUNC(fn_postgis_full_version)
     return give(out, arena_printf(ctx->arena,
                                   "POSTGIS=\"%s sherd\" [EXTENSION] PGSQL=\"150\" GEOS=\"%s\" "
                                   "PROJ=\"%s\"",
-                                  version(), spatial_geos_release(), SPATIAL_PROJ_VERSION));
+                                  version(), SPATIAL_GEOS_RELEASE, SPATIAL_PROJ_VERSION));
 }
 
 FUNC(fn_postgis_lib_version)
@@ -39,7 +39,7 @@ FUNC(fn_postgis_lib_version)
 
 FUNC(fn_postgis_geos_version)
 {
-    return give(out, spatial_geos_release());
+    return give(out, SPATIAL_GEOS_RELEASE);
 }
 
 FUNC(fn_postgis_proj_version)

@@ -40,11 +40,29 @@ enum spatial_use spatial_use_of(const struct func_def *f)
     return SPATIAL_NONE;
 }
 
+/* The ids of the functions of geos/ and earth/. The overlays of geographies use both libraries. */
+enum {
+    FIRST_OF_GEOS = 15480,
+    FIRST_OF_EARTH = 15620,
+    FIRST_OVERLAY = 15640,
+    LAST_OVERLAY = 15643,
+    LAST_OF_EARTH = 15739,
+};
+
+bool func_uses_geos(const struct func_def *f)
+{
+    return f->routine_id == 0 && ((f->id >= FIRST_OF_GEOS && f->id < FIRST_OF_EARTH) ||
+                                  (f->id >= FIRST_OVERLAY && f->id <= LAST_OVERLAY) ||
+                                  strcmp(f->name, "st_asmvtgeom") == 0);
+}
+
+bool func_uses_proj(const struct func_def *f)
+{
+    return f->routine_id == 0 && ((f->id >= FIRST_OF_EARTH && f->id <= LAST_OF_EARTH) ||
+                                  strcmp(f->name, "st_askml") == 0);
+}
+
 bool func_uses_spatial_library(const struct func_def *f)
 {
-    /* The functions of geos/ and earth/ have these ids. */
-    enum { FIRST = 15480, LAST = 15739 };
-    return f->routine_id == 0 &&
-           ((f->id >= FIRST && f->id <= LAST) || strcmp(f->name, "st_asmvtgeom") == 0 ||
-            strcmp(f->name, "st_askml") == 0);
+    return func_uses_geos(f) || func_uses_proj(f);
 }

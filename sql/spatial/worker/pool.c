@@ -126,11 +126,10 @@ static struct status *take_worker(struct spatial_process *out)
         if (out->pid == 0) {
             return spatial_process_start(out);
         }
-        if (out->has_new_geos == spatial_geos_is_new() &&
-            poll(&(struct pollfd){.fd = out->socket, .events = POLLIN}, 1, 0) == 0) {
+        if (poll(&(struct pollfd){.fd = out->socket, .events = POLLIN}, 1, 0) == 0) {
             return NULL;
         }
-        /* It was killed while it was idle, or a new standby has taken on its primary's GEOS. */
+        /* It was killed while it was idle. */
         (void)spatial_process_end(out);
     }
 }

@@ -9,7 +9,6 @@
 #include "base/mem.h"
 #include "base/scoped.h"
 #include "spatial/grids.h"
-#include "sql/spatial/versions.h"
 #include "sql/spatial/worker.h"
 
 #include <errno.h>
@@ -108,13 +107,10 @@ static void spawn(void *arg)
 struct status *spatial_process_start(struct spatial_process *out)
 {
     SCOPED_ARENA(a);
-    struct system_call call = {.process.has_new_geos = spatial_geos_is_new(),
-                               .arguments = spatial_grids_arguments(a, 3),
+    struct system_call call = {.arguments = spatial_grids_arguments(a, 2),
                                .environment = worker_environment(a)};
     call.arguments[0] = arena_strdup(a, "sherdd");
     call.arguments[1] = arena_strdup(a, SPATIAL_WORKER_FLAG);
-    call.arguments[2] =
-        arena_strdup(a, call.process.has_new_geos ? SPATIAL_GEOS_NEW : SPATIAL_GEOS_OLD);
     run_off_loop(spawn, &call);
     if (call.result != 0) {
         return status_hint(status_new(LIMIT, "could not start a spatial worker process: %s",

@@ -10,7 +10,6 @@ struct spatial_process {
     pid_t pid;
     int socket;
     unsigned requests;
-    bool has_new_geos;
 };
 
 struct status *spatial_process_start(struct spatial_process *out) STATUS_MUST_CHECK;

@@ -12,7 +12,6 @@
 #include "calls.h"
 #include "functions/funcs.h"
 #include "spatial/grids.h"
-#include "sql/spatial/versions.h"
 #include "wire.h"
 
 #include <fcntl.h>
@@ -181,10 +180,7 @@ void spatial_worker_main(char *const *arguments)
     (void)signal(SIGSEGV, SIG_DFL); /* A sanitizer would report a crash of GEOS as one of ours. */
     (void)signal(SIGBUS, SIG_DFL);
     attract_oom_killer();
-    if (arguments[0] == NULL || status_consume(spatial_geos_configure(arguments[0]))) {
-        _exit(1);
-    }
-    spatial_grids_inherit(arguments + 1);
+    spatial_grids_inherit(arguments);
     pthread_t thread;
     if (pthread_create(&thread, NULL, exit_with_server, NULL) != 0) {
         _exit(1);

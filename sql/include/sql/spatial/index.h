@@ -23,7 +23,9 @@ enum spatial_use {
     SPATIAL_DISTANCE, /* It is their distance. */
 };
 enum spatial_use spatial_use_of(const struct func_def *f);
-/* Whether the result may depend on the version of GEOS or PROJ. */
+/* Whether the result may depend on the version of GEOS, on that of PROJ, or on either. */
+bool func_uses_geos(const struct func_def *f);
+bool func_uses_proj(const struct func_def *f);
 bool func_uses_spatial_library(const struct func_def *f);
 /* What an index that calls such a function records: their versions, and the added grids. */
 const char *spatial_library_versions(void);
