@@ -142,15 +142,6 @@ static void compare_keys(const Sherd__V1__MetaStatusReply *r, Sherd__V1__NodeHea
             x->severity = SHERD__V1__SEVERITY__SEVERITY_NOTICE;
             x->remedy = arena_strdup(a, "Local times can depend on the node. Install the same "
                                         "tzdata everywhere, and restart the nodes one at a time.");
-        } else if (strcmp(name, "libm") == 0) {
-            /* `sherd status --check` prints only the message. */
-            x->message = arena_printf(a,
-                                      "%s; give them the same C library and kind of processor, and "
-                                      "then run \"sherd check --all\"",
-                                      x->message);
-            x->remedy = arena_strdup(
-                a, "Indexes on functions such as sin() and ST_Transform can be wrong. Once the "
-                   "nodes agree, run \"sherd check --all\". See docs/operating/equal-keys.md.");
         }
     }
     for (size_t i = 0; i < h->n_findings; i++) {

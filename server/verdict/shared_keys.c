@@ -197,7 +197,6 @@ void shared_keys_report(const struct shared_keys *k, const struct config *c, str
     }
     if (c->role_router || c->role_shard) {
         add(out, a, "sql.grids_dir", spatial_grids_fingerprint());
-        add(out, a, "libm", arena_printf(a, "results %016" PRIx64, k->libm));
         if (k->tzdata[0] != '\0') {
             add(out, a, "tzdata", k->tzdata);
         }

@@ -225,7 +225,6 @@ void verdict_start(struct fiber *f, struct node *n)
     gate_init(&v->fiber_gone);
     v->self_check = self_check_create();
     zone_host_version(v->keys.tzdata);
-    v->keys.libm = math_fingerprint();
     shared_keys_take_password(&v->keys, n, n->config->password);
     shared_keys_read_file(f, &v->keys, n);
     publish_cluster(v, &(struct diagnosis){0});

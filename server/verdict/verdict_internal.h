@@ -34,10 +34,6 @@ struct self_check; /* The recent values of some metrics. mem_free() frees it. */
 struct self_check *self_check_create(void);
 void self_check_judge(struct self_check *c, const struct node *n, struct diagnosis *l);
 
-/* ---- math_fingerprint.c ---- */
-
-uint64_t math_fingerprint(void);
-
 /* ---- shared_keys.c ---- */
 
 enum { FINGERPRINT_BYTES = 8 };
@@ -50,7 +46,6 @@ struct shared_keys {
     uint64_t lost_storage_key_id; /* It was in use, but not in storage.key_file; or 0. */
 
     char tzdata[ZONE_VERSION_MAX]; /* The version at the node's start; empty if it is unknown. */
-    uint64_t libm;                 /* math_fingerprint() */
 };
 
 void shared_keys_take_password(struct shared_keys *k, const struct node *n, const char *password);

@@ -22,7 +22,7 @@ from server import Failed, await_that, expect, run_cases  # noqa: E402
 
 HOSTS = {1: "in-file.test", 2: "two.test", 3: "three.test"}
 IN_DNS = {b"\3two\4test\0": "127.0.0.2", b"\5three\4test\0": "127.0.0.3"}
-# Both the server and PROJ call hypot(), which has other last bits in glibc 2.34.
+# Both the server and PROJ call hypot(). That of glibc 2.34 has other last bits, and must not be used.
 DISTANCES = """SELECT md5(string_agg(ST_AsEWKB(ST_LineInterpolatePoint(ST_MakeLine(ARRAY[ST_Point(0, 0), p, ST_Point(3, 7)]), 0.7))::text
     || ST_AsEWKB(ST_Transform(ST_SetSRID(p, 3413), 4326))::text, '' ORDER BY i))
     FROM generate_series(1, 300) i, ST_Point(i * 7919.37, 2e6 / i) p"""

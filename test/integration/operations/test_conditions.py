@@ -567,16 +567,14 @@ def keys_differ(stack):
               "storage.key_file": write_secret(f"{s.dir}/storage.keys", secrets.token_hex(32))}
     second = stack.enter_context(Server(values=values))
     write_secret(f"{s.dir}/tzdata.zi", "# version 2099a")
-    second.environment.update(TZDIR=s.dir, LD_PRELOAD=library("other_math"),
-                              ASAN_OPTIONS=os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0")
+    second.environment.update(TZDIR=s.dir)
     w = Watch(s, second.start(PATIENCE_S))
     w.sees("NodeNotEncrypted", "node 1 has no storage.key_file")
     text = w.sees("KeysDiffer", "backup.key_file: none on node 1; key ", label='key="backup.key_file"')
     expect_text(text, "sql.postgres_version: 15 on node 1; 17 on node 2.", "storage.gc_ttl: 3600s on node 1; 7200s on node 2.",
                 "cluster.replace_after: 300s", "sql.password_file: none on node 1; another value on node 2.",
-                f"backup.directories: {s.dir} on node 1; {s.dir}/b on node 2.", "2099a on node 2.",
-                "nodes disagree on libm: results ", "same C library")
-    expect(sorted(x["severity"] for x in w.console("KeysDiffer")) == ["notice"] + 7 * ["warning"], text)
+                f"backup.directories: {s.dir} on node 1; {s.dir}/b on node 2.", "2099a on node 2.")
+    expect(sorted(x["severity"] for x in w.console("KeysDiffer")) == ["notice"] + 6 * ["warning"], text)
     expect(key not in text and "hunter2" not in text, text)
 
 
