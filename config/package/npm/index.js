@@ -16,8 +16,11 @@ function start({ settings = {} } = {}) {
   ]);
   const given = process.env.SHERDD_SQL_PASSWORD;
   const password = given && !given.startsWith('SCRAM-SHA-256$') ? given : undefined; // A verifier cannot log in.
-  // In a session of its own, the server does not get the terminal's Ctrl-C. Under Jest, process.env is a copy.
-  const child = spawn(SERVER, ['--temporary', ...flags], { stdio: ['ignore', 'pipe', 'pipe'], detached: true, env: process.env });
+  // The tests may run under libfaketime, which would deadlock with the server's allocator.
+  const preloaded = (process.env.LD_PRELOAD ?? '').split(/[ :]/).filter((file) => !path.basename(file).startsWith('libfaketime'));
+  const env = { ...process.env, LD_PRELOAD: preloaded.join(' ') };
+  // In a session of its own, the server does not get the terminal's Ctrl-C.
+  const child = spawn(SERVER, ['--temporary', ...flags], { stdio: ['ignore', 'pipe', 'pipe'], detached: true, env });
   const ended = new Promise((resolve) => child.once('exit', (code, signal) => resolve(signal ?? code)));
   const stop = async () => {
     child.ref();

@@ -33,6 +33,11 @@ def test_settings(sherd):
     assert sherd.url == f"postgresql://{sherd.user}@{sherd.host}:{sherd.port}/{sherd.database}"
     assert os.getsid(sherd._process.pid) != os.getsid(0), "Ctrl-C would reach it"
 
+def test_faked_time(monkeypatch):
+    monkeypatch.setenv("LD_PRELOAD", "/none/libfaketime.so.1:libz.so.1")
+    with sherd_temporary.start() as sherd:
+        assert "LD_PRELOAD=libz.so.1" in pathlib.Path(f"/proc/{sherd._process.pid}/environ").read_text().split(chr(0))
+
 def test_password_and_ipv6(monkeypatch):
     monkeypatch.setenv("SHERDD_SQL_PASSWORD", "p@ss/ %41")
     try:

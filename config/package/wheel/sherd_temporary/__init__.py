@@ -82,6 +82,12 @@ def _text_of(value: object) -> str:
     return f"{value}"
 
 
+def _server_environment() -> dict[str, str]:
+    """The tests may run under libfaketime, which would deadlock with the server's allocator."""
+    libraries = os.environ.get("LD_PRELOAD", "").replace(":", " ").split()
+    return {**os.environ, "LD_PRELOAD": " ".join(path for path in libraries if not os.path.basename(path).startswith("libfaketime"))}
+
+
 def start(settings: Mapping[str, object] | None = None) -> Database:
     """Starts a server with an empty database, and returns when it accepts connections. It ends with this process at the latest.
 
@@ -94,7 +100,8 @@ def start(settings: Mapping[str, object] | None = None) -> Database:
     # Nobody would read a pipe, and a full one would stop the server. A file in a full TMPDIR would lose the reason of a failed start.
     log = os.fdopen(os.memfd_create("sherdd-messages"), "w+", errors="replace")
     # In a session of its own, the server does not get the terminal's Ctrl-C.
-    process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=log, text=True, start_new_session=True)
+    process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=log, text=True, start_new_session=True,
+                               env=_server_environment())
     try:
         assert process.stdout is not None
         with selectors.DefaultSelector() as output:
