@@ -130,7 +130,7 @@ def main() -> None:
     parser.add_argument("--only", default="", help="the calls that have one of these words, with commas between them")
     parser.add_argument("--slowest", type=int, default=20, help="how many calls are printed")
     arguments = parser.parse_args()
-    with Server() as server, Postgres() as postgres:
+    with Server() as server, Postgres(host_math=True) as postgres:
         server.start()
         systems = [System(server.ports["sql"], server.process.pid), System(postgres.port)]
         for system in systems:

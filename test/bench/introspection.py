@@ -104,7 +104,8 @@ def main():
     django.setup()
     with contextlib.ExitStack() as stack:
         ports = ([int(port) for port in arguments.servers.split(",")] if arguments.servers else
-                 [stack.enter_context(server).port for server in (Cluster(1), Postgres(["max_locks_per_transaction = 256"]))])
+                 [stack.enter_context(server).port
+                  for server in (Cluster(1), Postgres(["max_locks_per_transaction = 256"], host_math=True))])
         print("| tool | tables | sherd, ms | PostgreSQL, ms | ratio |\n|---|--:|--:|--:|--:|")
         for count in map(int, arguments.tables.split(",")):
             databases = [filled(port, count) for port in ports]

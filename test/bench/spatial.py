@@ -146,7 +146,7 @@ def main() -> None:
     # With a parallel plan, PostGIS looks up the polygons for each point, and its join takes twenty times as long.
     settings = [f"shared_buffers = {CACHE_MB}MB", "max_wal_size = 4GB", "jit = off", "fsync = on",
                 "max_parallel_workers_per_gather = 0", "default_transaction_isolation = 'read committed'"]
-    with Cluster(arguments.nodes) as cluster, Postgres(settings) as pg:
+    with Cluster(arguments.nodes) as cluster, Postgres(settings, host_math=True) as pg:
         nodes = list(range(1, arguments.nodes + 1))
         pids = [cluster.pid(node) for node in nodes]
         postgis = System(pg.port, [int(pathlib.Path(f"{pg.dir}/data/postmaster.pid").read_text().split()[0])])

@@ -132,7 +132,7 @@ def main():
         print(f"| one slot | {text} | 50,000, and PostgreSQL's rate |")
         four, text = read_backlog(sherd, end, [(cluster.at(i), f"s{i}", "-o", f"slice={i}/4") for i in range(1, 5)])
         print(f"| four slices, on {os.cpu_count()} cores | {text} ({four / one:.1f} times one slot) | 3 times one slot |")
-    with OnePostgres(["wal_level = logical", "shared_buffers = 512MB"]) as postgres:
+    with OnePostgres(["wal_level = logical", "shared_buffers = 512MB"], host_math=True) as postgres:
         sql(postgres, "CREATE TABLE backlog (id int PRIMARY KEY, v text, at timestamptz); CREATE PUBLICATION everything FOR ALL TABLES")
         end = fill_backlog(postgres, ["whole"])
         print(f"| one slot of PostgreSQL 15 | {read_backlog(postgres, end, [(postgres, 'whole')])[1]} | |")

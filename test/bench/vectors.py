@@ -159,7 +159,7 @@ def main():
     if arguments.only != "sherd":
         settings = ["shared_buffers = 1GB", "maintenance_work_mem = 1GB", "max_wal_size = 4GB", "jit = off",
                     "default_transaction_isolation = 'read committed'"]
-        with Postgres(settings, pgvector=True) as pg:
+        with Postgres(settings, pgvector=True, host_math=True) as pg:
             pid = int(pathlib.Path(f"{pg.dir}/data/postmaster.pid").read_text().split()[0])
             benchmark(System("pgvector", pg.port, pid), arguments, arguments.replace_both)
 

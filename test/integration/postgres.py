@@ -90,12 +90,29 @@ def expect_as_postgres(ours, theirs, what=""):
             raise AssertionError(report)
 
 
+def nearest_math():
+    """The path of test/lib/nearest_math.c as a library, which is built once."""
+    source = os.path.join(os.path.dirname(__file__), "../lib/nearest_math.c")
+    kept = os.path.join(os.path.dirname(__file__), "../../build", f"nearest-math-{os.stat(source).st_mtime_ns}.so")
+    if not os.path.exists(kept):
+        os.makedirs(os.path.dirname(kept), exist_ok=True)
+        with tempfile.TemporaryDirectory(dir=os.path.dirname(kept)) as folder:
+            subprocess.run(["cc", "-O1", "-Wall", "-D_GNU_SOURCE", "-shared", "-fPIC", "-o", f"{folder}/new.so", source, "-lmpfr",
+                            "-Wl,--no-as-needed", "-lm"], check=True)
+            os.chmod(f"{folder}/new.so", 0o755)  # PostgreSQL runs as another user.
+            os.rename(f"{folder}/new.so", kept)
+    return kept
+
+
 class Postgres:
     """With the user and database that sherd has. settings: lines for postgresql.conf. major: 15, 17 or 18. With pgvector=True it is
-    the PostgreSQL 18 that has that extension. self.bin is the folder of its programs."""
+    the PostgreSQL 18 that has that extension. self.bin is the folder of its programs.
 
-    def __init__(self, settings=(), major=15, pgvector=False):
-        self.settings = settings
+    Its sin(), exp() and their kin are correctly rounded like sherd's, so that all bits of the results can be compared. That slows
+    them down, so a benchmark passes host_math=True."""
+
+    def __init__(self, settings=(), major=15, pgvector=False, host_math=False):
+        self.settings, self.host_math = settings, host_math
         self.major = 18 if pgvector else major
         self.bin = conda.bin_folder("pgvector") if pgvector else programs(major)
 
@@ -114,7 +131,8 @@ class Postgres:
             f.write(f"listen_addresses = '127.0.0.1'\nunix_socket_directories = '{self.dir}'\nfsync = off\n"
                     "default_transaction_isolation = 'serializable'\n")
             f.writelines(line + "\n" for line in self.settings)
-        self.run(f"{self.bin}/pg_ctl", "-D", f"{self.dir}/data", "-w", "-l", f"{self.dir}/log", "-o", f"-p {self.port}", "start")
+        preload = [] if self.host_math else ["env", f"LD_PRELOAD={shutil.copy(nearest_math(), self.dir)}"]
+        self.run(*preload, f"{self.bin}/pg_ctl", "-D", f"{self.dir}/data", "-w", "-l", f"{self.dir}/log", "-o", f"-p {self.port}", "start")
         self.run("psql", "-X", "-h", "127.0.0.1", "-p", str(self.port), "-U", "sherd", "-d", "postgres", "-c", "CREATE DATABASE sherd")
         return self
 

@@ -7,6 +7,7 @@ import functools
 import os
 import pathlib
 import re
+import shutil
 import subprocess
 import sys
 from unittest import mock
@@ -18,6 +19,8 @@ from migration import SOURCE_SETTINGS, Migration, source_with
 from operations.test_backup import one
 from postgres import Postgres
 from server import await_that, expect, expect_text, run_cases
+from servers import Servers
+from slow_disk import library
 
 # A system in which a point is at its longitude times 1000, plus an offset.
 OWN_SYSTEM = """INSERT INTO gis.spatial_ref_sys (srid, proj4text) VALUES ({},
@@ -31,6 +34,16 @@ SHOPS = f"""CREATE SCHEMA gis; CREATE EXTENSION postgis SCHEMA gis; {OWN_SYSTEM.
     INSERT INTO shops (id, place, area) VALUES (1, 'POINT(1 0)', 'POLYGON((0 0, 1 0, 1 1, 0 0))'), (2, 'POINT(2 0)', NULL);
     CREATE INDEX ON shops (gis.st_x(gis.st_transform(place, 990001))); CREATE INDEX ON shops USING gist (place);
     CREATE VIEW named AS SELECT id, gis.st_astext(place) FROM shops"""
+
+# For an x between 0 and 1. PostgreSQL 15 has the first list too.
+BY_HOST = [*(f"{name}(x)" for name in "sin cos tan cot asin acos atan sinh cosh tanh asinh atanh exp ln log cbrt sind asind".split()),
+           "acosh(1 + x)", "atan2(x, 0.3)", "power(x, 1 + x)", "ll_to_earth(x, 50 * x)", "'2020-06-01 00:00Z' AT TIME ZONE 'Europe/Berlin'",
+           *(f"ST_Transform(ST_Point(9 + x, 60 + x, 4326), {srid})" for srid in (3857, 25832, 3035, 3413)),
+           "ST_Transform(ST_Point(x * 1e6, 2e6, 3413), 4326)", "ST_Buffer(ST_Point(x, x), x, 3)"]
+NEWER_BY_HOST = ["erf(x)", "erfc(x)", "gamma(x)", "lgamma(x)", "ST_Distance(ST_Point(x, 3)::geography, ST_Point(40, 9 * x)::geography)"]
+# The functions of libm whose results IEEE 754 defines exactly. Only ICU's word breaks by a model, which sherd lacks, use the last two.
+EXACT = re.compile(r"(ceil|floor|trunc|l?l?round|l?l?rint|nearbyint|fabs|copysign|fmax|fmin|fmod|remainder|remquo|modf|frexp|ldexp|scalbn"
+                   r"|ilogb|logb|nan|nextafter|sqrt|fma)[fl]?|fe[a-z]+|expf|tanhf")
 
 
 def same(wanted, got):
@@ -268,9 +281,54 @@ def other_libraries(_pg, cluster):
     query(conn, "REINDEX TABLE buffered; INSERT INTO buffered VALUES ('POINT(0 0)')")
 
 
+def symbols(file, *options):
+    listed = subprocess.run(["nm", "--dynamic", "--just-symbols", *options, file], capture_output=True, text=True, check=True).stdout
+    return {name.partition("@")[0] for name in listed.split()}
+
+
+def digests(conn, expressions):
+    columns = ", ".join(f"md5(string_agg(({e})::text, ' ' ORDER BY x))" for e in expressions)
+    return dict(zip(expressions, query(conn, f"SELECT {columns} FROM numbers")[0]))
+
+
+def unlike_hosts(pg, _):
+    """Node 2 lacks FMA, and node 3 has another libm and other zone files. All agree with each other, and with MPFR."""
+    with Servers(3, start=False) as c:
+        c[2].environment.update(GLIBC_TUNABLES="glibc.cpu.hwcaps=-FMA,-AVX2,-FMA4")
+        c[3].environment.update(LD_PRELOAD=library("other_math"), TZDIR=c[3].dir,
+                                ASAN_OPTIONS=os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0")
+        os.mkdir(f"{c[3].dir}/Europe")
+        shutil.copy("/usr/share/zoneinfo/Asia/Tokyo", f"{c[3].dir}/Europe/Berlin")
+        c.start(*c)
+        nodes = [c.connect(n) for n in c]
+        pg.run("createdb", "-h", "127.0.0.1", "-p", str(pg.port), "-U", "sherd", "unlike")
+        oracle = psycopg2.connect(host="127.0.0.1", port=pg.port, user="sherd", dbname="unlike")
+        for conn in oracle, nodes[0]:
+            query(conn, """CREATE EXTENSION postgis; CREATE EXTENSION earthdistance CASCADE;
+                           CREATE VIEW numbers AS SELECT i / 201.0::float8 AS x FROM generate_series(1, 200) i""")
+        wanted = digests(oracle, BY_HOST) | digests(nodes[0], NEWER_BY_HOST)
+        oracle.close()
+        for conn in nodes:
+            same([], [e for e, digest in digests(conn, list(wanted)).items() if digest != wanted[e]])
+        query(nodes[0], """CREATE TABLE keyed (x float8); CREATE UNIQUE INDEX ON keyed (sin(x));
+                           CREATE UNIQUE INDEX ON keyed (ST_Y(ST_Transform(ST_Point(9, x, 4326), 25832)))""")
+        for conn in nodes:
+            query(conn, "INSERT INTO keyed TABLE numbers ON CONFLICT DO NOTHING")
+        same(200, one(nodes[1], "SELECT count(*) FROM keyed"))
+        c.says("check --all", 0, via=3)
+
+        # Whatever a later GEOS or PROJ calls must come from the server too.
+        children = [pid for file in pathlib.Path(f"/proc/{c[3].process.pid}/task").glob("*/children") for pid in file.read_text().split()]
+        maps = "".join(pathlib.Path(f"/proc/{pid}/maps").read_text() for pid in children)
+        expect_text(maps, "other_math.so", "libgeos", "libproj")
+        of_libm = symbols(re.search(r"/\S+/libm\.so\S*", maps)[0], "--defined-only") - symbols(c[3].binary, "--defined-only")
+        for file in c[3].binary, *set(re.findall(r"/\S+/lib(?:geos|proj)\S*", maps)):
+            same([], [name for name in symbols(file, "--undefined-only") & of_libm if not EXACT.fullmatch(name)])
+
+
 def main():
     short = [without_the_extension, rows_are_current, rows_are_validated, one_scan_has_one_snapshot,
-             index_builds_hold_their_systems, branches, plain_dumps]
+             index_builds_hold_their_systems, branches, plain_dumps, unlike_hosts]
     long = [custom_dumps, backups_and_copies, migration, other_libraries]
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--long", action="store_true")
