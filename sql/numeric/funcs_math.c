@@ -5,6 +5,7 @@
 #include "functions/funcs.h"
 
 #include "base/check.h"
+#include "base/turn.h"
 #include "sql/numeric.h"
 
 #include <float.h>
@@ -884,16 +885,17 @@ FUNC(fn_numeric_inc)
     return numeric_add(ctx->arena, args, &one, out);
 }
 
+/* This and the next three can take hundreds of microseconds (exact_math.c), so they share the loop. */
 FUNC(fn_erf)
 {
     *out = datum_float(erf(args[0].f));
-    return NULL;
+    return turn_share_here();
 }
 
 FUNC(fn_erfc)
 {
     *out = datum_float(erfc(args[0].f));
-    return NULL;
+    return turn_share_here();
 }
 
 static struct status *gamma_out_of_range(const char *way)
@@ -904,6 +906,7 @@ static struct status *gamma_out_of_range(const char *way)
 FUNC(fn_gamma)
 {
     double x = args[0].f;
+    TRY(turn_share_here());
     *out = datum_float(tgamma(x));
     if (isnan(x) || x == INFINITY) {
         return NULL;
@@ -917,6 +920,7 @@ FUNC(fn_gamma)
 FUNC(fn_lgamma)
 {
     int sign = 0;
+    TRY(turn_share_here());
     *out = datum_float(lgamma_r(args[0].f, &sign));
     return isinf(out->f) && !isinf(args[0].f) ? gamma_out_of_range("overflow") : NULL;
 }
