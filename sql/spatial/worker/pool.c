@@ -20,6 +20,7 @@
 #include "calls.h"
 #include "process.h"
 #include "spatial/library.h"
+#include "sql/exact_math.h"
 #include "sql/spatial/worker.h"
 #include "wire.h"
 
@@ -126,10 +127,11 @@ static struct status *take_worker(struct spatial_process *out)
         if (out->pid == 0) {
             return spatial_process_start(out);
         }
-        if (poll(&(struct pollfd){.fd = out->socket, .events = POLLIN}, 1, 0) == 0) {
+        if (out->has_exact_math == math_is_exact() &&
+            poll(&(struct pollfd){.fd = out->socket, .events = POLLIN}, 1, 0) == 0) {
             return NULL;
         }
-        /* It was killed while it was idle. */
+        /* It was killed while it was idle, or its transformations have the host's last bits. */
         (void)spatial_process_end(out);
     }
 }

@@ -9,6 +9,7 @@
 #include "base/mem.h"
 #include "base/scoped.h"
 #include "spatial/grids.h"
+#include "sql/exact_math.h"
 #include "sql/spatial/worker.h"
 
 #include <errno.h>
@@ -107,10 +108,12 @@ static void spawn(void *arg)
 struct status *spatial_process_start(struct spatial_process *out)
 {
     SCOPED_ARENA(a);
-    struct system_call call = {.arguments = spatial_grids_arguments(a, 2),
+    struct system_call call = {.process.has_exact_math = math_is_exact(),
+                               .arguments = spatial_grids_arguments(a, 3),
                                .environment = worker_environment(a)};
     call.arguments[0] = arena_strdup(a, "sherdd");
     call.arguments[1] = arena_strdup(a, SPATIAL_WORKER_FLAG);
+    call.arguments[2] = arena_strdup(a, call.process.has_exact_math ? SPATIAL_EXACT_MATH : "host");
     run_off_loop(spawn, &call);
     if (call.result != 0) {
         return status_hint(status_new(LIMIT, "could not start a spatial worker process: %s",

@@ -6,10 +6,14 @@
 
 #include <sys/types.h>
 
+/* A worker's second argument, unless it is to use the host's mathematical functions. */
+#define SPATIAL_EXACT_MATH "exact"
+
 struct spatial_process {
     pid_t pid;
     int socket;
     unsigned requests;
+    bool has_exact_math; /* math_is_exact() at its start */
 };
 
 struct status *spatial_process_start(struct spatial_process *out) STATUS_MUST_CHECK;

@@ -11,7 +11,9 @@
 #include "base/scoped.h"
 #include "calls.h"
 #include "functions/funcs.h"
+#include "process.h"
 #include "spatial/grids.h"
+#include "sql/exact_math.h"
 #include "wire.h"
 
 #include <fcntl.h>
@@ -180,7 +182,11 @@ void spatial_worker_main(char *const *arguments)
     (void)signal(SIGSEGV, SIG_DFL); /* A sanitizer would report a crash of GEOS as one of ours. */
     (void)signal(SIGBUS, SIG_DFL);
     attract_oom_killer();
-    spatial_grids_inherit(arguments);
+    if (arguments[0] == NULL) {
+        _exit(1);
+    }
+    math_use_exact(strcmp(arguments[0], SPATIAL_EXACT_MATH) == 0);
+    spatial_grids_inherit(arguments + 1);
     pthread_t thread;
     if (pthread_create(&thread, NULL, exit_with_server, NULL) != 0) {
         _exit(1);
