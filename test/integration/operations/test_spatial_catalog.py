@@ -35,12 +35,13 @@ SHOPS = f"""CREATE SCHEMA gis; CREATE EXTENSION postgis SCHEMA gis; {OWN_SYSTEM.
     CREATE INDEX ON shops (gis.st_x(gis.st_transform(place, 990001))); CREATE INDEX ON shops USING gist (place);
     CREATE VIEW named AS SELECT id, gis.st_astext(place) FROM shops"""
 
-# For an x between 0 and 1. PostgreSQL 15 has the first list too.
+# For an x between 0 and 1. Only the first list has the same methods in PostgreSQL 15 and its PostGIS.
 BY_HOST = [*(f"{name}(x)" for name in "sin cos tan cot asin acos atan sinh cosh tanh asinh atanh exp ln log cbrt sind asind".split()),
            "acosh(1 + x)", "atan2(x, 0.3)", "power(x, 1 + x)", "ll_to_earth(x, 50 * x)", "'2020-06-01 00:00Z' AT TIME ZONE 'Europe/Berlin'",
            *(f"ST_Transform(ST_Point(9 + x, 60 + x, 4326), {srid})" for srid in (3857, 25832, 3035, 3413)),
-           "ST_Transform(ST_Point(x * 1e6, 2e6, 3413), 4326)", "ST_Buffer(ST_Point(x, x), x, 3)"]
-NEWER_BY_HOST = ["erf(x)", "erfc(x)", "gamma(x)", "lgamma(x)", "ST_Distance(ST_Point(x, 3)::geography, ST_Point(40, 9 * x)::geography)"]
+           "ST_Transform(ST_Point(x * 1e6, 2e6, 3413), 4326)"]
+NEWER_BY_HOST = ["erf(x)", "erfc(x)", "gamma(x)", "lgamma(x)", "ST_Buffer(ST_Point(x, x), x, 3)",
+                 "ST_Distance(ST_Point(x, 3)::geography, ST_Point(40, 9 * x)::geography)"]
 # The functions of libm whose results IEEE 754 defines exactly. Only ICU's word breaks by a model, which sherd lacks, use the last two.
 EXACT = re.compile(r"(ceil|floor|trunc|l?l?round|l?l?rint|nearbyint|fabs|copysign|fmax|fmin|fmod|remainder|remquo|modf|frexp|ldexp|scalbn"
                    r"|ilogb|logb|nan|nextafter|sqrt|fma)[fl]?|fe[a-z]+|expf|tanhf")
