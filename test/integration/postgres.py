@@ -131,7 +131,7 @@ class Postgres:
             f.write(f"listen_addresses = '127.0.0.1'\nunix_socket_directories = '{self.dir}'\nfsync = off\n"
                     "default_transaction_isolation = 'serializable'\n")
             f.writelines(line + "\n" for line in self.settings)
-        preload = [] if self.host_math else ["env", f"LD_PRELOAD={shutil.copy(nearest_math(), self.dir)}"]
+        preload = [] if self.host_math else ["env", f"LD_PRELOAD={shutil.copy(nearest_math(), self.dir)} {os.getenv('LD_PRELOAD', '')}"]
         self.run(*preload, f"{self.bin}/pg_ctl", "-D", f"{self.dir}/data", "-w", "-l", f"{self.dir}/log", "-o", f"-p {self.port}", "start")
         self.run("psql", "-X", "-h", "127.0.0.1", "-p", str(self.port), "-U", "sherd", "-d", "postgres", "-c", "CREATE DATABASE sherd")
         return self
