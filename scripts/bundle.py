@@ -23,7 +23,6 @@ import notices
 import wheel_file
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
-ZONES = pathlib.Path("/usr/share/zoneinfo")
 # These belong to the C library, which must be the host's.
 OF_THE_HOST = re.compile(r"(ld-linux.*|lib(c|m|dl|rt|pthread|resolv|util|anl))\.so")
 # libsherd shares a process with its user's other libraries, and a process has one library of each name. Those others may need the
@@ -97,13 +96,11 @@ def make_tree(build: pathlib.Path, top: pathlib.Path) -> set[str]:
     prefer_system_libraries(sdk)
     shutil.copyfile(build / "lib" / glibc.FALLBACK, top / "lib/sherd" / glibc.FALLBACK)
     glibc.adapt(top, top / "lib/sherd" / glibc.FALLBACK)
-    # npm packages and wheels cannot hold links, so they are followed.
-    shutil.copytree(ZONES, top / "share/sherd/zoneinfo", ignore=shutil.ignore_patterns("posix", "right", "localtime"))
     (top / "share/sherd/licenses/bundled.txt").write_text(
         "The sources of the libraries that are under the LGPL are in sherd-VERSION-library-sources.tar,\n"
         "which is offered in the same place as this package. The code of the libraries is unchanged. Their search paths, and in\n"
         "some the list of needed libraries and symbol versions, were edited.\n\n"
-        + notices.text_of([*libraries.values(), provider, ZONES / "tzdata.zi"]))
+        + notices.text_of([*libraries.values(), provider]))
     return of_server
 
 
@@ -124,7 +121,7 @@ def copy_server(top: pathlib.Path, of_server: set[str], package: pathlib.Path) -
     for part in ("bin/sherdd", "lib/sherd/ossl-modules/legacy.so", *(f"lib/sherd/{name}" for name in of_server)):
         (package / "server" / part).parent.mkdir(parents=True, exist_ok=True)
         os.link(top / part, package / "server" / part)
-    for part in ("lib/sherd/spatial", "share/sherd/proj", "share/sherd/zoneinfo", "share/sherd/licenses"):
+    for part in ("lib/sherd/spatial", "share/sherd/proj", "share/sherd/licenses"):
         shutil.copytree(top / part, package / "server" / part)
 
 

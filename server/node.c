@@ -159,25 +159,6 @@ static struct status *bootstrap(struct fiber *f, struct node *n)
     return identity_save(c->data_dir, &n->identity);
 }
 
-/* The same statement may give other local times on a node with other rules. */
-static bool compare_tzdata(void *ctx, struct slice key, struct slice value, uint64_t revision)
-{
-    (void)key;
-    (void)revision;
-    const Sherd__V1__NodeDesc *own = ctx;
-    Sherd__V1__NodeDesc *other;
-    struct arena *a = arena_create(0);
-    if (!status_consume(pb_unpack(&sherd__v1__node_desc__descriptor, a, value, (void **)&other)) &&
-        other->address != NULL && other->address->node_id != own->address->node_id &&
-        other->state != SHERD__V1__NODE_STATE__NODE_GONE && other->tzdata[0] != '\0' &&
-        strcmp(other->tzdata, own->tzdata) != 0) {
-        LOGW("server", "this node has tzdata \"%s\", node %llu has \"%s\": install the same on all",
-             own->tzdata, (unsigned long long)other->address->node_id, other->tzdata);
-    }
-    arena_destroy(a);
-    return true;
-}
-
 /* Tells the metadata group that this node has started: address, roles; gets the incarnation. */
 static struct status *enroll(struct fiber *f, struct node *n)
 {
@@ -205,7 +186,6 @@ static struct status *enroll(struct fiber *f, struct node *n)
         if (n->has_moved) {
             group_host_outdate_copies(n->host);
         }
-        meta_scan(n->meta, slice_str("node/"), compare_tzdata, q.node);
         st = meta_refresh(f, n->meta); /* the router needs the node's slot */
     }
     arena_destroy(a);

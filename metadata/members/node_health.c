@@ -140,8 +140,8 @@ static void compare_keys(const Sherd__V1__MetaStatusReply *r, Sherd__V1__NodeHea
         /* A failing check would stop the rolling restart that brings the new version. */
         if (strcmp(name, "tzdata") == 0) {
             x->severity = SHERD__V1__SEVERITY__SEVERITY_NOTICE;
-            x->remedy = arena_strdup(a, "Local times can depend on the node. Install the same "
-                                        "tzdata everywhere, and restart the nodes one at a time.");
+            x->remedy = arena_strdup(a, "Local times can depend on the node until the upgrade is "
+                                        "finished. Then all nodes use the cluster's time zones.");
         }
     }
     for (size_t i = 0; i < h->n_findings; i++) {

@@ -22,6 +22,7 @@ struct type_io catalog_io(const struct plan_env *env)
     return env->io == NULL ? (struct type_io){0}
                            : (struct type_io){.names = env->io->names,
                                               .names_ctx = env->io->names_ctx,
+                                              .zones = env->io->zones,
                                               .now_us = env->io->now_us,
                                               .reads_now = env->io->reads_now};
 }

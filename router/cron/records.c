@@ -10,6 +10,7 @@
 #include "catalog/row_ttl.h"
 #include "catalog/site.h"
 #include "metadata/cluster_time.h"
+#include "metadata/rule_set.h"
 #include "metadata/site.h"
 #include "router_shared.h"
 #include "session/settings/setting_rows.h"
@@ -131,13 +132,22 @@ static int64_t next_due_ms(const record *x, int64_t after_ms)
 
 /* ---- keeping them up to date ---- */
 
+/* Whether the next run was chosen by rules of its zone that have changed since. */
+static bool is_due_by_other_rules(struct router *r, const record *x)
+{
+    struct cron_pattern pattern;
+    return x->due_ms > loop_wall_ms(r->loop) &&
+           !status_consume(cron_pattern_parse(x->pattern, &pattern)) && pattern.seconds == 0 &&
+           next_due_ms(x, x->due_ms - 1) != x->due_ms;
+}
+
 /* One of the two may be NULL. Returns whether it has added something to the change. */
 static bool reconcile_one(struct router *r, const struct catalog *catalog, struct change *c,
                           const record *has, const record *wanted, const char *zone)
 {
     if (has != NULL && wanted != NULL && has->table_id == wanted->table_id &&
         has->role_id == wanted->role_id && strcmp(has->pattern, wanted->pattern) == 0 &&
-        strcmp(has->zone, zone) == 0) {
+        strcmp(has->zone, zone) == 0 && !is_due_by_other_rules(r, has)) {
         return false;
     }
     const record *which = wanted != NULL ? wanted : has;
@@ -233,6 +243,9 @@ static bool note_key(void *ctx, struct slice key, struct slice value, uint64_t r
         jobs = memmem(key.data, key.len, "pg_cron", strlen("pg_cron")) != NULL;
     } else if (meta_key_has(key, "table/")) {
         ttls = concerns_ttl(c, key, value);
+        jobs = has_keys(c->router, CRON_KEY_SYNCED);
+    } else if (meta_key_has(key, RULE_SET_KEY)) {
+        ttls = has_keys(c->router, CRON_PREFIX_RECORD);
         jobs = has_keys(c->router, CRON_KEY_SYNCED);
     } else if (meta_key_has(key, "access/") || meta_key_has(key, "db/") ||
                meta_key_has(key, "role/") || meta_key_has(key, "schema/") ||

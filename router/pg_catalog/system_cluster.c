@@ -2,6 +2,7 @@
 #include "system_internal.h"
 
 #include "jobs/registry.h"
+#include "metadata/rule_set.h"
 #include "session/identity.h"
 #include "session/peers.h"
 #include "ddl/access/access.h"
@@ -78,6 +79,7 @@ FILL(pg_tablespace)
 /* ---- nodes ---- */
 
 struct node_walk {
+    const Sherd__V1__RuleSet *rules; /* or NULL */
     struct row_maker *m;
     struct status *st;
 };
@@ -113,7 +115,7 @@ static bool see_node(void *ctx, struct slice key, struct slice value, uint64_t r
     put_bool(m, n->role_router);
     put_int(m, (int64_t)n->incarnation);
     put_text(m, n->version);
-    put_text(m, n->tzdata);
+    put_text(m, w->rules != NULL ? w->rules->zones_version : n->tzdata);
     row_end(m);
     return true;
 }
@@ -123,7 +125,7 @@ FILL(sherd_nodes)
     FILL_UNUSED(f);
     struct row_maker m;
     rows_begin(&m, x, rows, "pg_catalog", "sherd_nodes");
-    struct node_walk w = {.m = &m};
+    struct node_walk w = {.m = &m, .rules = catalog_rule_set(x->env.catalog)};
     meta_scan(router_meta(x->env.router), slice_str("node/"), see_node, &w);
     return w.st;
 }

@@ -8,6 +8,7 @@
 #include "catalog/derived/row_values.h"
 #include "catalog/routine_uses.h"
 #include "catalog/row_ttl.h"
+#include "metadata/rule_set.h"
 #include "pnode.h"
 
 #include <xxhash.h>
@@ -186,5 +187,6 @@ bool formats_have_expired(const struct plan *p, const struct plan_env *env)
                         p->q->refuses_policies == env->refuses_policies;
     return !plan_has_path(p, env->search_path, env->search_path_count) ||
            (!is_same_role && has_row_security(p)) ||
+           catalog_zones(env->catalog) != catalog_zones(p->catalog) ||
            (!plan_is_same(p, env->catalog) && has_changed_table(p, env->catalog));
 }

@@ -16,10 +16,12 @@
 #include "base/check.h"
 #include "early/contradiction.h"
 #include "effects.h"
+#include "metadata/rule_set.h"
 #include "nearest.h"
 #include "order.h"
 #include "search.h"
 #include "simplify.h"
+#include "sql/fragment_zones.h"
 
 static bool needed_ordinal(const struct planner *p, const struct rel *t, int ordinal)
 {
@@ -71,6 +73,8 @@ static void template_init(struct planner *p, struct rel *t, struct scan *s)
     s->fragment.table_id = t->table->id;
     s->fragment.index_id = s->index->index_id;
     s->fragment.schema_version = t->table->version;
+    uint64_t zones_id = zone_set_id(catalog_zones(p->env->catalog));
+    s->fragment.zones_id = zones_id != 0 ? zones_id : FRAGMENT_HOST_ZONES;
     s->fragment.usable_from = s->index->usable_from;
     s->fragment.is_lookup = !s->index->primary && s->fragment.entry == NULL;
     s->fragment.row_place = index_row_place(t->table, s->index);

@@ -10,6 +10,7 @@
 #include "effects.h"
 #include "estimate.h"
 #include "formats.h"
+#include "metadata/rule_set.h"
 #include "plan_names.h"
 #include "row_locks.h"
 
@@ -681,6 +682,9 @@ bool plan_has_path(const struct plan *p, const uint32_t *path, int n)
 bool plan_is_same(const struct plan *p, const struct catalog *c)
 {
     struct name_scope made = {p->catalog, p->path, p->npath};
+    if (c != p->catalog && catalog_zones(c) != catalog_zones(p->catalog)) {
+        return false;
+    }
     if (p->routines != NULL &&
         !(routine_uses_are_current(p->routines, c) && name_uses_are_current(p->routines, made, c))) {
         return false;

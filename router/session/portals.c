@@ -22,6 +22,7 @@
 #include "catalog/routine_uses.h"
 #include "exec/exec.h"
 #include "exec/write/row_trail.h"
+#include "metadata/rule_set.h"
 #include "plan/effects.h"
 #include "plan/pnode.h"
 #include "exec/write/reference_changes.h"
@@ -39,6 +40,7 @@
 #include "answer.h"
 #include "bound_portals.h"
 #include "custom_plan.h"
+#include "settings/zones.h"
 #include "utility_portals.h"
 #include "base/mem.h"
 #include "base/turn.h"
@@ -216,6 +218,7 @@ static struct status *read_in_view(struct fiber *f, struct portal *p, struct bat
     bool sets_view = p->view != NULL || (p->is_in_pieces && !plan_writes(p->plan));
     struct txn_view *outer = sets_view ? txn_use_view(p->exec.txn, p->view) : NULL;
     uint64_t was = p->snapshot != 0 ? txn_use_snapshot(p->exec.txn, p->snapshot) : 0;
+    session_use_zones(p->run.s, catalog_zones(p->exec.env.catalog));
     struct status *st = out != NULL ? op_next(f, p->op, out) : plan_read_ahead(f, p->op);
     if (p->snapshot != 0) {
         txn_use_snapshot(p->exec.txn, was);

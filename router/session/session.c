@@ -11,6 +11,7 @@
 #include "identity.h"
 #include "internal.h"
 #include "job_roles.h"
+#include "metadata/rule_set.h"
 #include "session/forward/forward.h"
 #include "session/forward/guest.h"
 #include "session/retry/blocked.h"
@@ -18,6 +19,7 @@
 #include "session/routine/routine_frame.h"
 #include "savepoint.h"
 #include "session_internal.h"
+#include "settings/zones.h"
 #include "stats/usage.h"
 #include "session/functions/row_addresses.h"
 #include "session/functions/transaction_ids.h"
@@ -474,9 +476,21 @@ static const struct env_hooks env_hooks = {.function = session_function_as_user,
                                            .snapshot_catalog = catalog_snapshot_get,
                                            .system_rows = system_rows};
 
+/* An earlier catalog, such as that of a snapshot, does not bring earlier zones back. */
+static void follow_zones(struct session *s, const struct catalog *c)
+{
+    const struct zone_set *zones = catalog_zones(c);
+    if (zones != s->io.zones) {
+        struct catalog *newest = session_catalog(s);
+        session_use_zones(s, zones == catalog_zones(newest) ? zones : s->io.zones);
+        catalog_unref(newest);
+    }
+}
+
 void session_env(struct session *s, struct catalog *c, struct plan_env *out)
 {
     if (s->search_path_revision != catalog_revision(c)) {
+        follow_zones(s, c);
         resolve_search_path(s, c);
     }
     session_tell_now(s);

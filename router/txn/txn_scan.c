@@ -26,6 +26,7 @@
  * the answer is lost (section 7).
  */
 #include "scan_impl.h"
+#include "base/zone_set.h"
 #include "reading.h"
 
 #include "base/buggify.h"
@@ -1069,6 +1070,7 @@ static struct op *scan_create(struct arena *a, struct txn *t, const struct fragm
     sc->op.close = scan_close;
     sc->t = t;
     sc->fr = *fragment;
+    sc->fr.zones_id = fragment->zones_id != 0 ? fragment->zones_id : zone_set_id(NULL);
     txn_watch_read(t, fragment->table_id);
     for (const struct fragment_join *j = fragment->joins; j != NULL; j = j->next) {
         txn_watch_read(t, j->inner->table_id);

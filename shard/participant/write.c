@@ -861,6 +861,10 @@ struct status *part_write(struct fiber *f, struct part *p, struct arena *a,
     TRY(check_sizes(req));
     struct decoded d = {0};
     TRY(decode(p, a, req, &d));
+    if (d.fr != NULL && !part_has_zones(p, d.fr)) {
+        TRY(part_await_zones(f, p, d.fr));
+        return part_write(f, p, a, req, reply); /* The checks above may no longer hold. */
+    }
     TRY(check_space(p, req, &d));
     struct work_table written = written_table(req, &d);
     TRY(fences_check(p, written.table_id, written.version));

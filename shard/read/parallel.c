@@ -29,6 +29,7 @@
 #include "sql/fragment_join.h"
 #include "sql/fragment_rows.h"
 #include "sql/fragment_sums.h"
+#include "sql/fragment_zones.h"
 
 enum {
     PAGES_MAX = 8,             /* The shard's loop cannot gather for many more. */
@@ -153,6 +154,7 @@ static struct status *evaluate_page(struct fiber *f, void *arg)
     SCOPED_ARENA(a); /* Expressions and operators are made and freed on one thread. */
     TRY(fragment_decode(a, slice_make(rd->req->fragment.data, rd->req->fragment.len), &rd->fr));
     fragment_inline_sums(a, rd->fr);
+    rd->eval = *fragment_eval_ctx(a, rd->fr);
     rd->eval.arena = rd->scratch = op_arena(a);
     rd->filtering = op_arena(a);
     rd->sel = ARENA_ARRAY(a, int, rd->chunk.cap);
@@ -238,7 +240,6 @@ static struct status *start_page(struct fiber *f, const struct reading *rd,
         (struct reading){.source = {.next = next_held, .ncols = rd->nout, .types = rd->out_types},
                          .arena = op_arena(page->rows),
                          .req = rd->req,
-                         .eval = rd->eval,
                          .chunk.cap = rd->chunk.cap,
                          .ncols = rd->ncols,
                          .types = rd->types,

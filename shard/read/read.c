@@ -32,10 +32,12 @@
 #include "base/long_bytes.h"
 #include "base/store/warm.h"
 #include "base/turn.h"
+#include "base/zone_set.h"
 #include "bounds.h"
 #include "branch/overlay_work.h"
 #include "join.h"
 #include "journal/logged.h"
+#include "metadata/rule_set.h"
 #include "observe.h"
 #include "participant/fences.h"
 #include "participant/guard.h"
@@ -48,6 +50,7 @@
 #include "sql/fragment_join.h"
 #include "sql/fragment_rows.h"
 #include "sql/fragment_sums.h"
+#include "sql/fragment_zones.h"
 #include "sql/operator_impl.h"
 
 /* ---- spans ---- */
@@ -1060,6 +1063,28 @@ static bool needs_work(const Sherd__V1__ReadRequest *req, const struct fragment 
            (t->handle != NULL && t->handle->number != 0);
 }
 
+/* The node must also have learned that there is a rule set, since that decides its mathematics. */
+bool part_has_zones(const struct part *p, const struct fragment *fr)
+{
+    uint64_t id = fragment_zones_id(fr);
+    return id == 0 || id == zone_set_id(NULL) ||
+           (zone_set_with_id(id) != NULL &&
+            meta_get(p->env->meta, slice_str(RULE_SET_KEY), NULL, NULL));
+}
+
+struct status *part_await_zones(struct fiber *f, struct part *p, const struct fragment *fr)
+{
+    if (part_has_zones(p, fr)) {
+        return NULL;
+    }
+    TRY(meta_refresh(f, p->env->meta));
+    TRY(part_enter(f, p));
+    /* Otherwise they were replaced before this node started. */
+    return part_has_zones(p, fr) ? NULL
+                                 : status_hint(status_new(MOVED, "the time zones have changed"),
+                                               "The statement has to be planned again.");
+}
+
 struct status *part_read(struct fiber *f, struct part *p, struct arena *a,
                          const Sherd__V1__ReadRequest *req, Sherd__V1__ReadReply *reply)
 {
@@ -1071,6 +1096,7 @@ struct status *part_read(struct fiber *f, struct part *p, struct arena *a,
     if (rd.fr->change != NULL) {
         return status_new(INVALID, "a change in a read request");
     }
+    TRY(part_await_zones(f, p, rd.fr));
     fragment_inline_sums(a, rd.fr);
     if (rd.fr->joins != NULL) {
         return part_read_joined(f, p, a, req, rd.fr, reply);
@@ -1079,7 +1105,7 @@ struct status *part_read(struct fiber *f, struct part *p, struct arena *a,
     TRY(check_spans(p, rd.fr));
     rd.epoch = p->state->epoch;
     TRY(fences_check(p, rd.fr->table_id, rd.fr->schema_version));
-    rd.eval.arena = a;
+    rd.eval = *fragment_eval_ctx(a, rd.fr);
     prepare_types(&rd);
     struct batch *b = NULL;
     struct status *st;
@@ -1145,7 +1171,7 @@ struct status *part_change(struct fiber *f, struct part *p, struct work *w, stru
     rd.epoch = p->state->epoch;
     work_use_table(w, fr->table_id, fr->schema_version);
     rd.is_recording = w->isolation == SHERD__V1__ISOLATION__SERIALIZABLE;
-    rd.eval.arena = a;
+    rd.eval = *fragment_eval_ctx(a, rd.fr);
     prepare_types(&rd);
     struct batch *b = NULL;
     struct status *st = q->ts == 0 && w->start == 0 ? run_latest(f, &rd, &b)

@@ -16,6 +16,12 @@ struct status *part_changes(struct fiber *f, struct part *p, struct arena *a,
                             const Sherd__V1__ChangesRequest *req,
                             Sherd__V1__ChangesReply *reply) STATUS_MUST_CHECK;
 
+/* Whether this node knows the time zones that the fragment names. */
+bool part_has_zones(const struct part *p, const struct fragment *fr);
+/* Parks until it does. */
+struct status *part_await_zones(struct fiber *f, struct part *p,
+                                const struct fragment *fr) STATUS_MUST_CHECK;
+
 enum change_end {
     CHANGE_DONE,
     CHANGE_REFUSED,  /* a row would break NOT NULL or a CHECK, or was written after the view */

@@ -3,8 +3,8 @@
  * and order that the shard's pipeline relies on; what it returns can be run without further checks.
  *
  * Bytes: version u8 = 1 | table u32 | index u32 | schema version u64 | flags u8 | spans | row
- * columns | wanted ordinals | [filter] | [more flags u8 | [sieves] | [joins]] | projections | groups
- * and aggregates | sort keys | limit varint + 1 | lock u8 | wait u8 | [change] | [entry form].
+ * columns | wanted ordinals | [filter] | [more flags u8 | [zones u64] | [sieves] | [joins]] | projections |
+ * groups and aggregates | sort keys | limit varint + 1 | lock u8 | wait u8 | [change] | [entry form].
  * Counts are varints; a point span is only its key.
  *
  * Join: inner fragment | key head | buckets u16 | hashed columns u16 | is point u8 | key columns (type,
@@ -16,9 +16,11 @@
  */
 #include "sql/fragment.h"
 
+#include "base/zone_set.h"
 #include "functions/funcs.h"
 #include "sql/entry_form.h"
 #include "sql/fragment_join.h"
+#include "sql/fragment_zones.h"
 #include "sql/join.h"
 #include "sql/sieve.h"
 #include "types/value_equal.h"
@@ -40,6 +42,7 @@ enum {
     MORE_ENTRY = 1,
     MORE_SIEVES = 2,
     MORE_JOINS = 4,
+    MORE_ZONES = 8,
     KEY_DESC = 1,
     KEY_NULLS_FIRST = 2,
     CHANGE_DELETE = 1,
@@ -132,6 +135,9 @@ static void encode_join(struct buf *out, const struct fragment_join *j)
 static void encode_more(struct buf *out, const struct fragment *fr, uint8_t more)
 {
     buf_put_u8(out, more);
+    if ((more & MORE_ZONES) != 0) {
+        buf_put_u64(out, fr->zones_id);
+    }
     if (fr->sieves != NULL) {
         sieves_encode(out, fr->sieves);
     }
@@ -144,7 +150,8 @@ void fragment_encode(struct buf *out, const struct fragment *fr)
 {
     uint8_t more =
         (uint8_t)((fr->entry != NULL ? MORE_ENTRY : 0) | (fr->sieves != NULL ? MORE_SIEVES : 0) |
-                  (fr->joins != NULL ? MORE_JOINS : 0));
+                  (fr->joins != NULL ? MORE_JOINS : 0) |
+                  (fragment_zones_id(fr) != 0 ? MORE_ZONES : 0));
     buf_put_u8(out, FRAGMENT_VERSION);
     buf_put_u32(out, fr->table_id);
     buf_put_u32(out, fr->index_id);
@@ -619,9 +626,10 @@ static struct status *get_body(struct arena *a, struct reader *r, bool is_inner,
         fr->weight += expr_weight(fr->filter);
     }
     uint8_t more = (flags & FLAG_MORE) != 0 ? read_u8(r) : 0;
-    if ((more & ~(is_inner ? 0 : MORE_ENTRY | MORE_SIEVES | MORE_JOINS)) != 0) {
+    if ((more & ~(MORE_ZONES | (is_inner ? 0 : MORE_ENTRY | MORE_SIEVES | MORE_JOINS))) != 0) {
         return damaged("unknown flags");
     }
+    fr->zones_id = (more & MORE_ZONES) != 0 ? read_u64(r) : 0;
     TRY((more & MORE_SIEVES) != 0 ? sieves_decode(a, r, types, fr->ncolumns, &fr->sieves) : NULL);
     TRY((more & MORE_JOINS) != 0 ? get_joins(a, r, fr, &decoded) : NULL);
     TRY(get_result(a, r, decoded, fr));
@@ -654,6 +662,15 @@ struct status *fragment_decode(struct arena *a, struct slice bytes, struct fragm
     TRY(reader_finish(&r, "fragment"));
     *out = fr;
     return NULL;
+}
+
+struct eval_ctx *fragment_eval_ctx(struct arena *a, const struct fragment *fr)
+{
+    struct type_io *io = ARENA_NEW(a, struct type_io);
+    struct eval_ctx *ctx = ARENA_NEW(a, struct eval_ctx);
+    *io = (struct type_io){.zones = zone_set_with_id(fragment_zones_id(fr))};
+    *ctx = (struct eval_ctx){.arena = a, .io = io};
+    return ctx;
 }
 
 /* ---- changes ---- */

@@ -1,6 +1,7 @@
 /* See sql/fragment_join.h. The bytes are in fragment.c. */
 #include "sql/fragment_join.h"
 
+#include "sql/fragment_zones.h"
 #include "sql/join.h"
 
 static int added_columns(const struct fragment_join *j)
@@ -53,7 +54,8 @@ int fragment_result_types(struct arena *a, const struct fragment *fr, const uint
 struct op *fragment_reduce(struct arena *a, const struct fragment *fr, struct op *in)
 {
     if (fr->naggs > 0 || fr->ngroups > 0) {
-        return op_aggregate(a, NULL, in, fr->ngroups, fr->naggs, fr->aggs, AGG_PARTIAL);
+        return op_aggregate(a, fragment_eval_ctx(a, fr), in, fr->ngroups, fr->naggs, fr->aggs,
+                            AGG_PARTIAL);
     }
     return fr->nsort > 0 && fr->limit >= 0 ? op_sort(a, in, fr->nsort, fr->sort, fr->limit) : in;
 }
@@ -70,6 +72,7 @@ struct fragment fragment_outer(const struct fragment *fr)
 struct source {
     fragment_opener open;
     void *ctx;
+    uint64_t zones_id;
 };
 
 static struct status *open_inner(void *ctx, const void *inner, struct arena *a,
@@ -79,7 +82,8 @@ static struct status *open_inner(void *ctx, const void *inner, struct arena *a,
     const struct fragment_join *j = inner;
     struct fragment *fr = ARENA_NEW(a, struct fragment);
     *fr = *j->inner;
-    TRY(key_form_spans(&(struct eval_ctx){.arena = a}, &j->key, outer, &fr->spans, &fr->nspans));
+    fr->zones_id = s->zones_id;
+    TRY(key_form_spans(fragment_eval_ctx(a, fr), &j->key, outer, &fr->spans, &fr->nspans));
     *out = s->open(s->ctx, a, fr);
     return NULL;
 }
@@ -88,7 +92,7 @@ struct op *fragment_join_open(struct arena *a, const struct fragment *fr, struct
                               fragment_opener open, void *ctx)
 {
     struct source *s = ARENA_NEW(a, struct source);
-    *s = (struct source){open, ctx};
+    *s = (struct source){open, ctx, fr->zones_id};
     uint32_t *types = NULL;
     (void)fragment_row_types(a, fr, &types);
     struct op *op = outer;
@@ -99,10 +103,10 @@ struct op *fragment_join_open(struct arena *a, const struct fragment *fr, struct
                            .open = open_inner,
                            .ctx = s,
                            .inner = j};
-        op = op_lookup_join(a, NULL, op, l);
+        op = op_lookup_join(a, fragment_eval_ctx(a, fr), op, l);
     }
     if (fr->nprojections > 0) {
-        op = op_project(a, NULL, op, fr->nprojections, fr->projections);
+        op = op_project(a, fragment_eval_ctx(a, fr), op, fr->nprojections, fr->projections);
     }
     return fragment_reduce(a, fr, op);
 }

@@ -8,7 +8,7 @@
 #include <limits.h>
 #include <stdbool.h>
 
-/* Finds `relative`, such as "share/sherd/zoneinfo", in the folder above the program's bin/.
+/* Finds `relative`, such as "share/sherd/proj", in the folder above the program's bin/.
  * Returns false if it is not there. */
 bool installation_find(const char *relative, char out[PATH_MAX]);
 

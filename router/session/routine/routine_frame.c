@@ -7,6 +7,7 @@
 #include "restricted.h"
 #include "router/trigger.h"
 #include "session/identity.h"
+#include "session/settings/zones.h"
 #include "sql_function.h"
 
 #include "base/check.h"
@@ -220,7 +221,13 @@ struct status *routine_run(struct fiber *f, struct session *s, struct routine_ca
     }
     TRY(stack_check());
     TRY(turn_share(f));
-    return s->told != NULL ? run_in_frame(f, s, call) : run_outside_of_statement(f, s, call);
+    const struct zone_set *zones = s->io.zones;
+    struct status *st =
+        s->told != NULL ? run_in_frame(f, s, call) : run_outside_of_statement(f, s, call);
+    if (zones != NULL) {
+        session_use_zones(s, zones);
+    }
+    return st;
 }
 
 static struct status *judge_execute(struct session *s, const struct catalog *c, const void *what)

@@ -5,6 +5,7 @@
  */
 #include "session/session_internal.h"
 
+#include "base/zone_set.h"
 #include "node_settings.h"
 #include "planner_settings.h"
 #include "session/client_state.h"
@@ -26,6 +27,7 @@
 #include "session/functions/search_names.h"
 #include "session/tenant/tenant.h"
 #include "sql/search.h"
+#include "zones.h"
 
 #include <pg_query/pg_query.pb-c.h>
 
@@ -436,15 +438,37 @@ static void read_search(struct session *s)
     s->io.search = is_usual ? NULL : &s->search;
 }
 
+/* The value was checked against the node's newest set when it was set. A statement may have an older set that
+ * lacks it. And only the host's set has "localtime", which then keeps its rules until it is replaced. */
+static struct status *read_zone(struct session *s)
+{
+    const char *name = session_setting(s, "timezone");
+    struct zone zone;
+    if (status_consume(setting_read_zone(s->io.zones, name, &zone)) &&
+        status_consume(setting_read_zone(NULL, name, &zone))) {
+        TRY(setting_read_zone(zone_set_host(), name, &zone));
+    }
+    s->zone = zone;
+    s->io.zone = zone_is_utc(&s->zone) ? NULL : &s->zone;
+    return NULL;
+}
+
+void session_use_zones(struct session *s, const struct zone_set *zones)
+{
+    if (s->io.zones != zones) {
+        s->io.zones = zones;
+        s->search_path_revision = 0; /* The next session_env() then looks at its catalog. */
+        status_free(read_zone(s));   /* The zone stays if a standby is back at a host without it. */
+    }
+}
+
 /* Formats and time zone, as the types need them. */
 static void read_io(struct session *s)
 {
     static const char *const styles[] = {"postgres", "postgres_verbose", "sql_standard",
                                          "iso_8601"};
     struct type_io *io = &s->io;
-    struct status *st = setting_read_zone(s->io.zones, session_setting(s, "timezone"), &s->zone);
-    ASSERT(st == NULL); /* it was checked when it was set */
-    io->zone = zone_is_utc(&s->zone) ? NULL : &s->zone;
+    status_free(read_zone(s)); /* See session_use_zones(). */
     setting_read_datestyle(session_setting(s, "datestyle"), &io->date_style, &io->date_order);
     const char *interval = session_setting(s, "intervalstyle");
     for (uint8_t i = 0; i < 4; i++) {
@@ -460,7 +484,7 @@ static void read_io(struct session *s)
 
 struct status *settings_read_all(struct session *s)
 {
-    TRY(setting_read_zone(s->io.zones, session_setting(s, "timezone"), &s->zone));
+    TRY(read_zone(s));
     s->values.is_known = false;
     read_io(s);
     return NULL;

@@ -159,7 +159,7 @@ def tarball(to):
     loaded = sh(to, 'LD_LIBRARY_PATH=/usr/lib/$(cc -print-multiarch) ldd "my sherd"/bin/* "my sherd"/lib/sherd/{ossl-modules,spatial}/*')
     foreign = {name for name, path in re.findall(r"(\S+) => (.*)", loaded) if "my sherd" not in path}
     expect(foreign <= {"libc.so.6", "libm.so.6", "libresolv.so.2"}, f"from the system: {foreign}")
-    sh(to, 'cd "my sherd"/share; grep -q "^  libssl3" sherd/licenses/bundled.txt; test -f doc/sherd/docs/README.md -a -f sherd/zoneinfo/UTC')
+    sh(to, 'cd "my sherd"/share; grep -q "^  libssl3" sherd/licenses/bundled.txt; test -f doc/sherd/docs/README.md')
     with Cluster(1, f"{to}/my sherd/bin") as c:
         conn = c.connect()
         query(conn, "CREATE EXTENSION pgcrypto")

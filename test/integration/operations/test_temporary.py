@@ -4,7 +4,6 @@ import contextlib
 import os
 import pathlib
 import select
-import shutil
 import signal
 import subprocess
 import sys
@@ -114,76 +113,22 @@ def it_keeps_no_data(home):
     expect(os.listdir(home) == [], f"left behind: {os.listdir(home)}")
 
 
-def old_zone_names_need_no_file(home):
-    """Debian 13's tzdata has them only in tzdata.zi, and Java logs in with them."""
-    for name in ("Asia/Kolkata", "America/New_York", "tzdata.zi"):
-        pathlib.Path(home, "zones", name).parent.mkdir(parents=True, exist_ok=True)
-        shutil.copy(f"/usr/share/zoneinfo/{name}", f"{home}/zones/{name}")
-    with temporary(home, TZDIR=f"{home}/zones") as url:
+def zones_need_no_files(home):
+    """Java logs in with old names."""
+    with temporary(home, TZDIR=f"{home}/absent") as url:
         c = connect(url + "?options=-cTimeZone%3Dasia/calcutta")
         got = query(c, "SELECT current_setting('TimeZone'), t::text, (t AT TIME ZONE 'US/Eastern')::text "
                        "FROM (SELECT timestamptz '2020-07-01 12:00Z' AS t) AS s")
         expect(got == [("Asia/Calcutta", "2020-07-01 17:30:00+05:30", "2020-07-01 08:00:00")], str(got))
-        names = query(c, "SELECT name FROM pg_timezone_names WHERE name IN ('Asia/Calcutta', 'Asia/Kolkata', 'US/Pacific') ORDER BY 1")
-        expect(names == [("Asia/Calcutta",), ("Asia/Kolkata",)], str(names))
 
 
-def failures_to_read_zones_are_errors_and_not_kept(home):
-    def refused(action, *args, words="could not read time zone data"):
-        try:
-            expect(False, f"{args} gave {action(*args)}")
-        except psycopg2.Error as e:
-            expect_text(str(e), words)
-
-    def install(*names):
-        for name in names:
-            (zones / name).parent.mkdir(parents=True, exist_ok=True)
-            shutil.copy(f"/usr/share/zoneinfo/{name}", zones / name)
-
-    zones = pathlib.Path(home, "zones")
-    uses = ("SELECT timetz '12:00 msk'", "SELECT timestamptz '2020-01-01 12:00 Europe/Berlin'", "SET TimeZone = 'Europe/Berlin'")
-    with temporary(home, TZDIR=str(zones)) as url:
-        c = connect(url)
-        for _ in ("no directory", "an empty one"):
-            for sql in uses:
-                refused(query, c, sql)
-            query(c, "SET TIME ZONE 2; SET TimeZone = 'CET-1CEST,M3.5.0,M10.5.0/3'; SET TimeZone = 'UTC'")
-            query(c, "SELECT now() AT TIME ZONE 'EST5EDT', now() AT TIME ZONE 'Etc/GMT+5'")
-            query(c, "TABLE pg_timezone_names; TABLE pg_timezone_abbrevs")
-            refused(query, c, "SELECT date 'never'", words="invalid input syntax")
-            zones.mkdir(exist_ok=True)
-        install("Asia/Tokyo", "EST5EDT", "tzdata.zi", "zone.tab")
-        refused(query, c, "SET TimeZone = 'Mars/Olympus'", words="invalid value")
-        refused(query, c, "SET TimeZone = 'zone.tab'", words="invalid value")
-        refused(query, c, uses[1])
-        install("Europe/Berlin")
-        (zones / "EST5EDT").write_bytes(b"")
-        refused(query, c, "SELECT now() AT TIME ZONE 'EST5EDT'")
-        refused(query, c, "TABLE pg_timezone_names")
-        berlin = (zones / "Europe/Berlin").read_bytes()
-        for damaged in (b"", berlin[:100], berlin[:-5], bytes(len(berlin))):
-            (zones / "Europe/Berlin").write_bytes(damaged)
-            refused(query, c, uses[1])
-        install("Europe/Berlin")
-        expect(query(c, f"{uses[1]}::text") == [("2020-01-01 11:00:00+00",)], "the repair needs no restart")
-
-
-def stored_settings_are_not_lost_silently(home):
+def stored_settings_are_not_lost_silently(_home):
     with Server() as s:
         query(s.start().connect(), "CREATE ROLE gone; ALTER DATABASE sherd SET role = gone; DROP ROLE gone")
         # psycopg2 does not collect the notices of a login.
         psql = subprocess.run(["psql", "-X", f"postgresql://sherd@127.0.0.1:{s.ports['sql']}/sherd", "-c",
                                "ALTER DATABASE sherd SET TimeZone = 'Europe/Berlin'"], capture_output=True, text=True, check=True)
         expect_text(psql.stderr, 'WARNING:  role "gone" does not exist')
-        s.stop()
-        s.environment["TZDIR"] = f"{home}/zones"
-        s.start()
-        try:
-            expect(False, f"the session has {query(s.connect(), 'SHOW TimeZone')}")
-        except psycopg2.OperationalError as e:
-            expect_text(str(e), """could not apply the database's setting""")
-        shutil.copytree("/usr/share/zoneinfo/Europe", f"{home}/zones/Europe")
-        expect(query(s.connect(), "SHOW TimeZone") == [("Europe/Berlin",)], "the repair needs no restart")
 
 
 def another_jemalloc_may_be_preloaded(home):
@@ -195,7 +140,6 @@ def another_jemalloc_may_be_preloaded(home):
 
 if __name__ == "__main__":
     cases = (servers_are_separate_and_sessions_concurrent, it_ends_with_its_parent, folders_of_killed_servers_are_deleted, it_keeps_no_data,
-             old_zone_names_need_no_file, failures_to_read_zones_are_errors_and_not_kept, stored_settings_are_not_lost_silently,
-             another_jemalloc_may_be_preloaded)
+             zones_need_no_files, stored_settings_are_not_lost_silently, another_jemalloc_may_be_preloaded)
     with tempfile.TemporaryDirectory(prefix="sherd-test-") as top:
         sys.exit(run_cases([(fn.__name__, lambda fn=fn: fn(tempfile.mkdtemp(dir=top))) for fn in cases]))

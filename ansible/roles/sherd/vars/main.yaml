@@ -52,7 +52,7 @@ sherd_package_version: "{{ sherd_version | replace('-rc.', '~rc.') }}"
 sherd_package_suffix: "{{ sherd_package_version }}_{{ sherd_architecture }}.deb"
 sherd_installed: "{{ sherd_dpkg.stdout_lines | select('match', 'installed ') | join(' ') | replace(',', ' ') | split }}"
 sherd_wanted_packages: "{{ ([] if sherd_version or sherd_tarball else sherd_packages + sherd_other_packages[ansible_facts.distribution_major_version])
-  + ['ca-certificates', 'tzdata'] + (['nftables'] if sherd_firewall | bool else []) }}"
+  + ['ca-certificates'] + (['nftables'] if sherd_firewall | bool else []) }}"
 
 sherd_config: "{{ lookup('template', 'sherd.yaml.j2') | from_yaml }}"
 # The settings may give a file of keys or credentials another name in the directory of the configuration.
