@@ -1,5 +1,5 @@
 /*
- * See estimates.h. There are four kernels: exponential, logarithm, sine and arc tangent. Each reduces
+ * See estimates.h. There are five kernels: exponential, logarithm, sine, arc tangent and arc sine. Each reduces
  * its argument with a table, and sums a short Taylor series. The other functions are built from them.
  *
  * Each kernel's comment gives its error, which comes almost wholly from the few roundings in the part
@@ -55,7 +55,7 @@ static inline struct pair exact_product(double a, double b)
                                       x.low * y.low};
 }
 
-/* The factor is a power of two, or the negative of one. */
+/* The factor is 0, a power of two, or the negative of one. */
 static inline struct pair scaled(struct pair a, double factor)
 {
     return (struct pair){a.high * factor, a.low * factor};
@@ -78,12 +78,20 @@ static inline struct pair times(struct pair a, struct pair b)
     return ordered_sum(product.high, product.low + (a.high * b.low + a.low * b.high));
 }
 
+/* For a factor of at most 26 bits. */
+static inline struct pair times_short(struct pair a, double factor)
+{
+    struct pair parts = halves(a.high);
+    struct pair product = ordered_sum(parts.high * factor, parts.low * factor);
+    return (struct pair){product.high, product.low + a.low * factor};
+}
+
 static inline struct pair over(struct pair a, struct pair b)
 {
-    double quotient = a.high / b.high;
+    double inverse = 1 / b.high, quotient = a.high * inverse;
     struct pair back = exact_product(quotient, b.high);
     return ordered_sum(quotient,
-                       ((a.high - back.high) - back.low + a.low - quotient * b.low) / b.high);
+                       ((a.high - back.high) - back.low + (a.low - quotient * b.low)) * inverse);
 }
 
 static inline struct pair root_of(struct pair a)
@@ -141,11 +149,11 @@ static inline struct pair with_sign_of(double x, struct pair magnitude)
 /* ---- tables ---- */
 
 enum {
-    STEPS = 256,       /* of each table, in an octave, a unit or a right angle */
-    LOG_FIRST = 181,   /* STEPS / sqrt(2) */
-    LOG_LAST = 362,    /* STEPS * sqrt(2) */
-    TABLE_BITS = 192,  /* enough for three doubles */
-    LN2_HEAD_BITS = 34 /* Its product with an integer of 19 bits is exact. */
+    STEPS = 256,        /* of each table, in an octave, a unit or a right angle */
+    OCTAVE_FIRST = 181, /* STEPS / sqrt(2) */
+    OCTAVE_LAST = 362,  /* STEPS * sqrt(2) */
+    TABLE_BITS = 192,   /* enough for three doubles */
+    LN2_HEAD_BITS = 34  /* Its product with an integer of 19 bits is exact. */
 };
 
 static pthread_once_t tables_once = PTHREAD_ONCE_INIT;
@@ -154,9 +162,12 @@ static struct {
     struct pair sines[4 * STEPS];        /* of i / STEPS right angles */
     struct pair arc_tangents[STEPS + 1]; /* of i / STEPS */
     struct {
-        double inverse;  /* STEPS / (LOG_FIRST + i), rounded to 24 bits */
+        double inverse;  /* STEPS / (OCTAVE_FIRST + i), rounded to 24 bits */
         struct pair log; /* -log(inverse) */
-    } logs[LOG_LAST - LOG_FIRST + 1];
+    } logs[OCTAVE_LAST - OCTAVE_FIRST + 1];
+    struct {
+        struct pair angle, cosine;
+    } arcs[OCTAVE_FIRST + 1]; /* whose sine is i / STEPS */
     struct pair ln2, log2_e, log10_e, third, right_angle;
     double right_angle_rest; /* what the pair lacks */
     double ln2_head, ln2_rest;
@@ -209,10 +220,15 @@ static void fill_tables(void)
         tables.sines[(2 * STEPS) - i] = sine;
         tables.sines[i] = sine;
     }
-    for (int i = LOG_FIRST; i <= LOG_LAST; i++) {
+    for (int i = OCTAVE_FIRST; i <= OCTAVE_LAST; i++) {
         double inverse = (float)((double)STEPS / i);
-        tables.logs[i - LOG_FIRST].inverse = inverse;
-        tables.logs[i - LOG_FIRST].log = scaled(value_at(mpfr_log, inverse), -1);
+        tables.logs[i - OCTAVE_FIRST].inverse = inverse;
+        tables.logs[i - OCTAVE_FIRST].log = scaled(value_at(mpfr_log, inverse), -1);
+    }
+    for (int i = 0; i <= OCTAVE_FIRST; i++) {
+        double sine = (double)i / STEPS;
+        tables.arcs[i].angle = value_at(mpfr_asin, sine);
+        tables.arcs[i].cosine = value_at(mpfr_sqrt, 1 - sine * sine);
     }
     mpfr_free_cache2(MPFR_FREE_LOCAL_CACHE);
 }
@@ -255,7 +271,7 @@ static inline struct pair log_of(double x)
     int64_t exponent = (int64_t)(bits - 0x3fe6a09e667f3bcd) >> 52; /* the bits of sqrt(1/2) */
     bits -= (uint64_t)exponent << 52;
     memcpy(&x, &bits, sizeof(x));
-    int step = (int)(x * STEPS + 0.5) - LOG_FIRST;
+    int step = (int)(x * STEPS + 0.5) - OCTAVE_FIRST;
     struct pair parts = halves(x), entry = tables.logs[step].log;
     double inverse = tables.logs[step].inverse, e = (double)exponent;
     struct pair reduced = exact_sum(parts.high * inverse - 1, parts.low * inverse);
@@ -420,30 +436,30 @@ struct estimate estimate_tan(double x)
     return within(tangent, 2 * SINE_ERROR, fabs(x) * REDUCTION_ERROR * slope);
 }
 
-/* The direction of (x, y), which is not the origin. With c near n / d, which is at most 1,
- * atan(n / d) = atan c + atan t, where t = (n - c d) / (d + c n) is below 2^-9. The series after t is
- * below 2^-19.5 t, and the relative error below 2^-68. */
-static struct estimate direction_of(struct pair y, struct pair x)
+/* The direction of a point (x, y), whose angle to the nearer axis is entry + rest. */
+static inline struct estimate direction(double y, double x, bool is_steep, struct pair entry,
+                                        struct pair rest)
 {
-    struct pair across = with_sign_of(y.high, y), along = with_sign_of(x.high, x);
-    bool is_steep = across.high > along.high;
-    struct pair n = is_steep ? along : across, d = is_steep ? across : along;
-    double step = nearest_integer(n.high / d.high * STEPS);
-    struct pair c = pair_of(step / STEPS);
-    struct pair t = over(minus(n, times(c, d)), plus(d, times(c, n)));
-    double s = t.high * t.high;
-    t.low += t.high * s * (-1.0 / 3 + s * (1.0 / 5 - s * (1.0 / 7)));
-    struct pair angle = plus(tables.arc_tangents[(int)step], t);
-    angle = is_steep ? minus(tables.right_angle, angle) : angle;
-    angle = x.high < 0 ? minus(scaled(tables.right_angle, 2), angle) : angle;
-    return within(with_sign_of(y.high, angle), ARC_ERROR, 0);
+    double right_angles = is_steep ? 1 : x < 0 ? 2 : 0, sign = is_steep == (x < 0) ? 1 : -1;
+    struct pair start = plus(scaled(tables.right_angle, right_angles), scaled(entry, sign));
+    return within(with_sign_of(y, plus(start, scaled(rest, sign))), ARC_ERROR, 0);
 }
 
+/* With c near n / d, which is at most 1, atan(n / d) = atan c + atan t, where t = (n - c d) / (d + c n)
+ * is below 2^-9. The series after t is below 2^-19.5 t, and the relative error below 2^-68. */
 struct estimate estimate_atan2(double y, double x)
 {
-    return is_moderate(x) && is_moderate(y) && (x != 0 || y != 0)
-               ? direction_of(pair_of(y), pair_of(x))
-               : UNDECIDED;
+    if (!is_moderate(x) || !is_moderate(y) || (x == 0 && y == 0)) {
+        return UNDECIDED;
+    }
+    bool is_steep = fabs(y) > fabs(x);
+    double n = fabs(is_steep ? x : y), d = fabs(is_steep ? y : x);
+    double step = nearest_integer(n / d * STEPS), c = step / STEPS;
+    struct pair t = over(minus(pair_of(n), times_short(pair_of(d), c)),
+                         plus(pair_of(d), times_short(pair_of(n), c)));
+    double s = t.high * t.high;
+    t.low += t.high * s * (-1.0 / 3 + s * (1.0 / 5 - s * (1.0 / 7)));
+    return direction(y, x, is_steep, tables.arc_tangents[(int)step], t);
 }
 
 struct estimate estimate_atan(double x)
@@ -451,20 +467,34 @@ struct estimate estimate_atan(double x)
     return estimate_atan2(x, 1);
 }
 
-/* sqrt(1 - x^2) */
-static inline struct pair other_leg(double x)
+/* The point on the unit circle has x as its sine or as its cosine. With n as its smaller coordinate, d as
+ * the other, and c near n, asin n = asin c + asin t, where t = n sqrt(1 - c^2) - d c is below 2^-8.4.
+ * The series after t is below 2^-19.3 t, and the relative error below 2^-68. */
+static inline struct estimate arc_of(double x, bool is_sine)
 {
-    return root_of(times(ordered_sum(1, -x), ordered_sum(1, x)));
+    if (!(fabs(x) <= 1) || !is_moderate(x)) {
+        return UNDECIDED;
+    }
+    struct pair square = exact_product(x, x), left = ordered_sum(1, -square.high);
+    struct pair other = root_of(ordered_sum(left.high, left.low - square.low));
+    bool is_small = fabs(x) < M_SQRT1_2;
+    struct pair n = is_small ? pair_of(fabs(x)) : other, d = is_small ? other : pair_of(fabs(x));
+    double step = nearest_integer(n.high * STEPS);
+    struct pair t = minus(times(n, tables.arcs[(int)step].cosine), times_short(d, step / STEPS));
+    double s = t.high * t.high;
+    t.low += t.high * s * (1.0 / 6 + s * (3.0 / 40 + s * (5.0 / 112)));
+    return direction(is_sine ? x : 1, is_sine ? 1 : x, is_small != is_sine,
+                     tables.arcs[(int)step].angle, t);
 }
 
 struct estimate estimate_asin(double x)
 {
-    return fabs(x) <= 1 && is_moderate(x) ? direction_of(pair_of(x), other_leg(x)) : UNDECIDED;
+    return arc_of(x, true);
 }
 
 struct estimate estimate_acos(double x)
 {
-    return fabs(x) <= 1 && is_moderate(x) ? direction_of(other_leg(x), pair_of(x)) : UNDECIDED;
+    return arc_of(x, false);
 }
 
 /* ---- hyperbolic functions ---- */

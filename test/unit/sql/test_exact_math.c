@@ -101,7 +101,7 @@ static double draw_unit(struct rng *r)
     return (double)(int64_t)rng_next(r) * 0x1p-63;
 }
 
-enum { KINDS = 9 };
+enum { KINDS = 10 };
 
 static double draw(struct rng *r, uint64_t kind)
 {
@@ -124,6 +124,8 @@ static double draw(struct rng *r, uint64_t kind)
         return ldexp(whole, shift / 2) * M_PI_2 + ldexp(unit, -shift); /* and sines */
     case 7:
         return (whole + 0.5) / 256 + ldexp(unit, -shift); /* between the entries of tables */
+    case 8:
+        return ldexp(1 + ldexp(unit, -shift), (int)whole % 12); /* where the spacing changes */
     default:
         return ldexp(rint(ldexp(unit, shift / 2)), -shift % 3); /* for exact results and ties */
     }
@@ -156,11 +158,13 @@ static void results_are_nearest_and_bounds_have_room(void **state)
 static void special_arguments(void **state)
 {
     (void)state;
-    /* 23 and 134217727: 10^23 is very near the middle of two doubles, and that square exactly in it. */
-    const double values[] = {
-        0,    DBL_TRUE_MIN, DBL_MIN, 0x1p-300, 0x1p-30, 0x1p-7,  0.5,      1,   2,
-        3,    10,           20,      23,       171.7,   600,     709.78,   745, 1074,
-        1075, 134217727,    0x1p32,  0x1p53,   0x1p300, DBL_MAX, INFINITY, NAN};
+    /* 10^23 is very near the middle of two doubles, and the square of 134217727 exactly in it. The
+     * quotient of the last two lies between two entries of a table. */
+    /* clang-format off */
+    const double values[] = {0, DBL_TRUE_MIN, DBL_MIN, 0x1p-300, 0x1p-30, 0x1p-7, 0.5, M_SQRT1_2, 1, 2, 3, 10,
+                             20, 23, 171.7, 600, 709.78, 745, 1074, 1075, 134217727, 0x1p32, 0x1p53, 0x1p300,
+                             DBL_MAX, INFINITY, NAN, 0x1.fffffffffffffp-10, 0x1.ffffffffp-1};
+    /* clang-format on */
     for (const struct function *f = functions; f < functions + COUNT(functions); f++) {
         for (size_t i = 0; i < 2 * COUNT(values); i++) {
             for (size_t k = 0; k < (f->unary != NULL ? 1 : 2 * COUNT(values)); k++) {
