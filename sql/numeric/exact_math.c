@@ -71,6 +71,7 @@ bool math_is_exact(void)
 
 typedef void (*any_function)(void);
 
+/* NOLINTNEXTLINE(bugprone-macro-parentheses): it declares a field. */
 #define HOST_FIELD(name, estimate, precise) _Atomic(any_function) name;
 static struct {
     UNARY_FUNCTIONS(HOST_FIELD)

@@ -89,7 +89,8 @@ def main():
     parser.add_argument("--clients", type=int, default=8)
     parser.add_argument("--seconds", type=int, default=8)
     options = parser.parse_args()
-    with Source() as source, Postgres(["fsync = on", "shared_buffers = 512MB"], host_math=True) as peer, Cluster(nodes=options.nodes) as cluster:
+    settings = ["fsync = on", "shared_buffers = 512MB"]
+    with Source() as source, Postgres(settings, host_math=True) as peer, Cluster(nodes=options.nodes) as cluster:
         pair = Pair(source, cluster, "bench")
         sh([f"{PG}/pgbench", "-i", "-q", "-s", str(options.scale), at(source.port)])
         print("| | sherd | beside it |\n|---|---|---|")

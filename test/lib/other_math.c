@@ -9,7 +9,7 @@ static double moved(double x)
     return x == rint(x) ? x : nextafter(x, INFINITY);
 }
 
-#define HOSTS(name) ((__typeof__(&name))dlsym(RTLD_NEXT, #name))
+#define HOSTS(name) ((__typeof__(&(name)))dlsym(RTLD_NEXT, #name))
 #define UNARY(name)                                                                                \
     double name(double x)                                                                          \
     {                                                                                              \
