@@ -33,11 +33,9 @@ static bool convert(const struct shell *sh, struct arena *a, bool is_to_utf8, st
         return true;
     }
     SCOPED_BUF(text);
-    struct encoding *e = NULL;
-    struct status *st = encoding_open(name, &e);
-    if (st == NULL) {
-        st = is_to_utf8 ? encoding_read(e, *io, NULL, &text) : encoding_write(e, *io, &text);
-    }
+    struct encoding *e = encoding_open(name);
+    struct status *st =
+        is_to_utf8 ? encoding_read(e, *io, NULL, &text) : encoding_write(e, *io, &text);
     encoding_close(e);
     if (st != NULL) {
         status_free(st);

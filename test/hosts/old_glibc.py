@@ -64,10 +64,10 @@ class Root:
         self.enter = [shutil.which("env"), "-i", shutil.which("chroot"), path]
         run("ip", "link", "set", "lo", "up")
         run("mount", "-t", "tmpfs", "root", path)
-        for folder in "etc", "dev", "proc", "tmp", "lib64", "usr/lib64/gconv", "sherd":
+        for folder in "etc", "dev", "proc", "tmp", "lib64", "sherd":
             (path / folder).mkdir(parents=True)
         run("mount", "-t", "proc", "proc", path / "proc")
-        for source, target in (tree, "sherd"), (sysroot / "lib64", "lib64"), (sysroot / "usr/lib64/gconv", "usr/lib64/gconv"):
+        for source, target in (tree, "sherd"), (sysroot / "lib64", "lib64"):
             run("mount", "--bind", "-o", "ro", source, path / target)
         for device in "dev/null", "dev/urandom":
             (path / device).touch()
@@ -126,7 +126,7 @@ def libraries(root: Root) -> None:
         answer = root.ask(3, sql)
         expect(answer == wanted, f"{sql} gives {answer}")
     conn = root.connect(3)
-    conn.set_client_encoding("WIN1252")  # The C library converts it.
+    conn.set_client_encoding("WIN1252")  # This root has no tables for iconv.
     expect(query(conn, "SELECT chr(8364)") == [("€",)], "a client's encoding")
 
 

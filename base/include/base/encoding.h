@@ -1,7 +1,7 @@
 /*
  * Encodings of clients and of COPY's data. All text in sherd is UTF-8; it is converted where it
  * comes in and goes out. What there is, by name and alias, is PostgreSQL's list; the tables are
- * iconv's, with exceptions where PostgreSQL converts differently.
+ * compiled in (encoding/tables.h), so they do not depend on the host.
  *
  * Thread rule: each object belongs to one session.
  */
@@ -15,9 +15,8 @@ struct encoding;
 
 /* PostgreSQL's name of it ("LATIN1" for "iso-8859-1"); NULL: there is none of that name. */
 const char *encoding_name(const char *name);
-/* Of a name that encoding_name() gave. *out NULL: nothing is to be converted. 0A000 when this
- * machine's C library lacks its table. */
-struct status *encoding_open(const char *name, struct encoding **out) STATUS_MUST_CHECK;
+/* Of a name that encoding_name() gave. NULL: nothing is to be converted. */
+struct encoding *encoding_open(const char *name);
 void encoding_close(struct encoding *e); /* NULL is fine */
 
 /* Appends `text` in UTF-8. What cannot be read is 22P05 or 22021; what stands before it has been

@@ -42,9 +42,8 @@ struct status *package_check_name(const char *noun, const char *name)
 static struct status *decode(const char *encoding, const char *file, int line, struct slice text,
                              struct buf *out)
 {
-    struct encoding *e = NULL;
+    struct encoding *e = encoding_open(encoding);
     struct status *st = NULL;
-    TRY(encoding_open(encoding, &e));
     for (size_t at = 0; st == NULL && at < text.len; line += st == NULL) {
         const uint8_t *end = memchr(text.data + at, '\n', text.len - at);
         struct slice piece = slice_make(

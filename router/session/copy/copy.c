@@ -258,21 +258,18 @@ static struct status *next_piece(struct fiber *f, struct copy_in *c, struct slic
 }
 
 /* That of the data: what the statement says, else the client's. *out_own: to be closed. */
-static struct status *encoding_of(struct session *s, const struct copy_spec *spec,
-                                  struct encoding **out, struct encoding **out_own)
+static struct encoding *encoding_of(struct session *s, const struct copy_spec *spec,
+                                    struct encoding **out_own)
 {
     *out_own = NULL;
     if (spec->is_binary) { /* each value by itself, in the client's */
-        *out = NULL;
         return NULL;
     }
     if (spec->encoding == NULL) {
-        *out = session_encoding(s);
-        return NULL;
+        return session_encoding(s);
     }
-    TRY(encoding_open(spec->encoding, out_own));
-    *out = *out_own;
-    return NULL;
+    *out_own = encoding_open(spec->encoding);
+    return *out_own;
 }
 
 static struct status *copy_from(struct fiber *f, struct session *s, const struct copy_spec *spec,
@@ -282,7 +279,7 @@ static struct status *copy_from(struct fiber *f, struct session *s, const struct
     struct copy_in c = {
         .s = s, .sink = sink, .step = step, .spec = spec, .target = target, .exec = exec};
     struct encoding *own;
-    TRY(encoding_of(s, spec, &c.encoding, &own));
+    c.encoding = encoding_of(s, spec, &own);
     SCOPED_PROGRESS(progress);
     progress_begin(&progress, s->router, f, STEP_KIND(COPY_FROM), spec->table_id);
     c.progress = &progress.step;
@@ -488,8 +485,7 @@ static struct status *copy_to(struct fiber *f, struct attempt *a, const struct c
     struct buf out = {0}, value = {0};
     struct status *st = NULL;
     struct batch *b;
-    struct encoding *e, *own;
-    TRY(encoding_of(a->s, spec, &e, &own));
+    struct encoding *own, *e = encoding_of(a->s, spec, &own);
     SCOPED_PROGRESS(progress);
     progress_begin(&progress, a->s->router, f, STEP_KIND(COPY_TO), spec->table_id);
     exec->checked_rights = plan_rights(query);

@@ -918,12 +918,9 @@ static struct status *check_zone(const char *value, char **out)
 static struct status *check_encoding(const char *value, char **out)
 {
     const char *name = encoding_name(value);
-    struct encoding *e;
     if (name == NULL) {
         return bad_value("client_encoding", value);
     }
-    TRY(encoding_open(name, &e));
-    encoding_close(e);
     *out = mem_strdup(name);
     return NULL;
 }

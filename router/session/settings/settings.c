@@ -303,8 +303,7 @@ static void read_encoding(struct session *s)
     const char *name = session_setting(s, "client_encoding");
     if (s->encoding_name == NULL || strcmp(s->encoding_name, name) != 0) {
         encoding_close(s->encoding);
-        s->encoding = NULL;
-        status_consume(encoding_open(name, &s->encoding)); /* it was checked when it was set */
+        s->encoding = encoding_open(name);
         s->encoding_name = encoding_name(name);
     }
 }
