@@ -62,13 +62,15 @@ static struct status *parse_postgres_version(struct conf *c, struct conf_node *v
     return NULL;
 }
 
-/* The sample file of 1.0.0-rc.1 has this key with an empty value, which never gets here. */
-static struct status *refuse_geos_version(struct conf *c, struct conf_node *value,
-                                          const char *where, void *)
+static struct status *refuse_removed(struct conf *c, struct conf_node *value, const char *where,
+                                     void *)
 {
     return status_hint(conf_error(c, value, "\"%s\" has been removed", where),
-                       "Delete the key. Each release has one version of GEOS.");
+                       "Delete the key. CHANGELOG.md says what has replaced it.");
 }
+
+/* A key of the previous release, whose sample file has it. Only an empty value is accepted. */
+#define REMOVED(name) CONF_PARSED_BY(name, refuse_removed)
 
 static struct status *parse_directories(struct conf *c, struct conf_node *list, const char *where,
                                         void *target);
@@ -157,7 +159,7 @@ static const struct conf_key sql_keys[] = {
     STRING("password_file", password_file, PATH_BYTES),
     STRING("socket_dir", socket_dir, 80),
     STRING("grids_dir", grids_dir, PATH_BYTES),
-    CONF_PARSED_BY("geos_version", refuse_geos_version),
+    REMOVED("geos_version"),
     CONF_PARSED_BY("access", config_rules_parse),
     CONF_PARSED_BY("proxies", config_proxies_parse),
     CONF_END,

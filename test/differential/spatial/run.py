@@ -36,7 +36,7 @@ def postgis_like(sherd):
     files = [pathlib.Path(BIN, "../lib/sherd/spatial", name) for name in (f"libgeos.so.{version}", f"libgeos_c.so.{interface}")]
     with tempfile.TemporaryDirectory() as folder:
         os.chmod(folder, 0o755)
-        copies = [] if version == "3.11.1" else [shutil.copy(file, folder) for file in files]
+        copies = [shutil.copy(file, folder) for file in files]
         with mock.patch.dict(os.environ, LD_PRELOAD=":".join(copies)), Postgres(["jit = off"]) as pg:
             yield pg
 

@@ -12,21 +12,18 @@ import threading
 
 import psycopg2
 
-from server import SHERDD, Server, await_that, expect, run_cases
-from sites import Pair
+from server import Server, await_that, expect, run_cases
 from limits.test_survival import is_sanitized, run, sqlstate
-from operations.test_security import fails
 
 # A line whose segments nearly all cross each other. Its union has millions of nodes.
 TANGLE = "(SELECT ST_MakeLine(ST_MakePoint(cos(i * i), sin(i * i)) ORDER BY i) FROM generate_series(1, 5000) i)"
 NODING = "ST_NPoints(ST_UnaryUnion(g)) > 0"
 UNINTERRUPTIBLE = "ST_HausdorffDistance(g, g, 0.001) >= 0"
 JOIN = "SELECT 1 FROM t JOIN u USING (id) WHERE ST_NPoints(ST_UnaryUnion(ST_AddPoint(g, h))) > 0"
-TRACK = "'LINESTRING(0 -0.01,10 0,20 -0.02,30 -0.01,40 0.01,50 0)'::geometry"  # GEOS 3.11.1 crashes on its concave hull.
+TRACK = "'LINESTRING(0 -0.01,10 0,20 -0.02,30 -0.01,40 0.01,50 0)'::geometry"  # Its points are nearly collinear.
 HULLS_COVER = """SELECT bool_and(ST_Covers(ST_ConcaveHull(g, 0.5), g))
                  FROM (SELECT ST_Collect(ST_Point(i * 10, 0.1 * sin(i * i * k))) g
                        FROM generate_series(1, 8) i, generate_series(1, 10) k GROUP BY k) tracks"""
-HAS_NEW_GEOS = pathlib.Path(SHERDD).parents[1].joinpath("lib/sherd/spatial/libgeos.so.3.13.1").exists()
 # Without random(), a cached plan would hold the result, and no worker would be needed.
 SMALL_WORK = "SELECT ST_NPoints(ST_Intersection(ST_Buffer(ST_Point(0 * random(), 0), 1, 99), ST_Buffer(ST_Point(1, 0), 1, 99))) > 99"
 
@@ -100,7 +97,7 @@ def cancels():
 
 
 def crashes():
-    with Server(values={"sql.geos_version": "3.11.1"}) as s:
+    with Server() as s:
         s.environment["A_SECRET"] = "hunter2"
         conn, other = connect(s.start()), s.connect()
         expect(run(conn, "SELECT ST_Intersects(g, 'POINT(9 9)') FROM t") == [(False,)] and not workers(s), "no worker is needed yet")
@@ -111,11 +108,12 @@ def crashes():
         os.kill(worker_id, signal.SIGSTOP)  # This saves CPU time.
         expect(b"hunter2" not in (worker / "environ").read_bytes(), "it has the server's environment")
         expect("libgeos" not in pathlib.Path(f"/proc/{s.process.pid}/maps").read_text(), "the server has loaded GEOS")
-        run(conn, f"INSERT INTO t VALUES (2, {TRACK})")
-        for sql in (*queries(conn, "id = 2 AND ST_IsEmpty(ST_ConcaveHull(g, 0.5))", ["on"]), f"SELECT ST_ConcaveHull({TRACK}, 0.5)",
-                    f"DO $$ DECLARE g geometry := {TRACK}; BEGIN g := ST_ConcaveHull(g, 0.5); END $$"):
-            fails("crashed in st_concavehull()", run, conn, sql)
-        fails("collinear for a concave hull", run, conn, HULLS_COVER)
+        for sql in (*queries(conn, UNINTERRUPTIBLE, ["on"]), f"SELECT {UNINTERRUPTIBLE} FROM t",
+                    f"DO $$ DECLARE g geometry := {TANGLE}; b bool; BEGIN b := {UNINTERRUPTIBLE}; END $$"):
+            crashing, failure = begin(s, conn, sql)
+            os.kill(int(crashing.name), signal.SIGSEGV)
+            expect(failure() == "XX000", sql)
+        expect("st_hausdorffdistance" in pathlib.Path(s.dir, "log/error.log").read_text(), "the log names the function")
         expect(run(conn, SMALL_WORK) == [(True,)], "the session goes on")
         for each in workers(s):  # One of them is idle.
             os.kill(int(each.name), signal.SIGKILL)
@@ -127,71 +125,6 @@ def crashes():
         worker, _ = begin(s, other, f"SELECT {UNINTERRUPTIBLE} FROM t")
         s.process.kill()
         await_that(lambda: ticks(worker) is None, "a busy worker ends with its server")
-
-
-def geos_versions():
-    """A cluster keeps the GEOS that it was created with, and a standby takes that of its primary."""
-    if not HAS_NEW_GEOS:
-        return "skipped: this build has only one GEOS"
-    hull, insert = f"SELECT ST_Covers(ST_ConcaveHull({TRACK}, 0.5), {TRACK})", f"INSERT INTO t VALUES ({TRACK})"
-    with Pair(primary={"sql.geos_version": "3.11.1"}) as p:
-        run(p.a, f"CREATE EXTENSION postgis; CREATE TABLE t (g geometry); CREATE INDEX ON t USING gist (ST_Buffer(g, 1)); {insert}")
-        run(p.b, "CREATE EXTENSION postgis")
-        expect(run(p.b, hull) == [(True,)], "a new cluster has the new GEOS")
-        run(p.b, "DROP EXTENSION postgis")
-        p.create()
-        p.catch_up()
-        fails("crashed in st_concavehull()", run, p.b, hull)
-
-        def restart(version):
-            p.primary.stop()
-            p.primary.values["sql.geos_version"] = version
-            return p.primary.start().connect()
-
-        run(restart(""), insert)
-        conn = restart("3.13.1")
-        expect(run(conn, hull) == [(True,)] and sqlstate(conn, insert) == "55000", "the index was built with the other version")
-        run(conn, "REINDEX TABLE t")
-        run(conn, insert)
-        expect(run(conn, "SELECT * FROM sherd_check('t')") == [], "the index is right")
-        expect(run(conn, HULLS_COVER) == [(True,)], "no vertex is lost")
-    return None
-
-
-def stored_results_of_geos():
-    """The older GEOS merges a polygon into an empty collection, and the newer one into a line."""
-    if not HAS_NEW_GEOS:
-        return "skipped: this build has only one GEOS"
-    points, row = "ST_NPoints(ST_LineMerge(g))", "VALUES ('POLYGON((0 0,1 0,1 1,0 0))')"
-    with Server(values={"sql.geos_version": "3.11.1"}) as s:
-        s.values["backup.directories"] = f"[{s.dir}/backup]"
-        conn, url = s.start().connect(), f"file://{s.dir}/backup"
-        run(conn, f"""CREATE EXTENSION postgis;
-            CREATE FUNCTION f(g geometry) RETURNS int IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN {points}; END';
-            CREATE TABLE t (g geometry CHECK (ST_IsValid(g)), n int GENERATED ALWAYS AS ({points}) STORED,
-                            CONSTRAINT few CHECK ({points} = 0)) PARTITION BY LIST (f(g));
-            CREATE TABLE part PARTITION OF t FOR VALUES IN (0); INSERT INTO t {row};
-            CREATE TABLE u (g geometry); CREATE INDEX ON u (f(g)); INSERT INTO u {row}""")
-        run(conn, f"BACKUP DATABASE sherd TO '{url}'")
-        run(conn, f"""CREATE FUNCTION opaque(g geometry) RETURNS int IMMUTABLE SECURITY DEFINER LANGUAGE sql AS 'SELECT {points}';
-            CREATE FUNCTION reads(g geometry) RETURNS int IMMUTABLE LANGUAGE sql AS 'SELECT {points} FROM u';
-            CREATE TABLE v (g geometry CONSTRAINT low CHECK (opaque(g) = 0) CONSTRAINT holds CHECK (opaque(g) < 9)
-                            CONSTRAINT reading CHECK (reads(g) = 0), n int GENERATED ALWAYS AS (opaque(g)) STORED); INSERT INTO v {row}""")
-        s.stop()
-        s.values["sql.geos_version"] = "3.13.1"
-        conn = s.start().connect()
-        found = run(conn, "SELECT object_name, detail FROM sherd_check('v') ORDER BY 1")
-        expect([name for name, _ in found] == ["low", "n"], (found, conn.notices))
-        expect('WARNING:  skipping constraint "reading"' in "".join(conn.notices), conn.notices)
-        search = "SET enable_seqscan = off; SELECT count(*) FROM u WHERE f(g) = 4"
-        expect(run(conn, search) == [(1,)] and sqlstate(conn, f"INSERT INTO u {row}") == "55000", "the old index is not trusted")
-        run(conn, "REINDEX TABLE u")
-        expect(run(conn, f"INSERT INTO u {row}; {search}") == [(2,)], "the index is rebuilt")
-        run(conn, f"RESTORE DATABASE sherd AS restored FROM '{url}'")
-        named = sorted(text.partition("does not match ")[2].partition("\n")[0] for text in conn.notices if "GEOS" in text)
-        expect(named == ['constraint "few"', 'the expression of column "n"', "the partition's bound"], conn.notices)
-        expect(run(s.connect(database="restored"), "SELECT n FROM t") == [(0,)], "the row is unchanged")
-    return None
 
 
 def batches():
@@ -323,6 +256,8 @@ def odd_input():
         for line, snapped in (("LINESTRING M EMPTY", "LINESTRING EMPTY"), ("LINESTRING ZM EMPTY", "LINESTRING Z EMPTY"),
                               ("MULTILINESTRING M ((0 0 5,1 1 6),EMPTY)", "LINESTRING(0 0.1,1 1)")):
             expect(run(conn, f"SELECT ST_AsText(ST_Snap('{line}', 'POINT(0 0.1)', 0.5))") == [(snapped,)], line)
+        expect(run(conn, f"SELECT ST_Covers(ST_ConcaveHull({TRACK}, 0.5), {TRACK})") == [(True,)], "a flat concave hull")
+        expect(run(conn, HULLS_COVER) == [(True,)], "a concave hull has lost a vertex")
         tiny = "LINESTRING(-2e-160 0,0 -2e-160,0 1e-300,0 2e-160,-1e-300 0,-1e-160 5e-324,1e-323 -1e-323,1e-300 0,-2e-300 5e-324)"
         expect(sqlstate(conn, f"SELECT ST_SimplifyPreserveTopology('{tiny}', 0)") == "XX000", "GEOS would never end")
         long_line = "ST_Segmentize('LINESTRING(0 0,400000 0)'::geometry, 1)"
@@ -331,6 +266,6 @@ def odd_input():
 
 if __name__ == "__main__":
     names = set(sys.argv[1:]) - {"--long"}
-    cases = [cancels, crashes, batches, memory, grids, damaged_installation, odd_input, stored_results_of_geos]
-    cases += [jobs, geos_versions] * ("--long" in sys.argv)
+    cases = [cancels, crashes, batches, memory, grids, damaged_installation, odd_input]
+    cases += [jobs] * ("--long" in sys.argv)
     sys.exit(run_cases([(fn.__name__, fn) for fn in cases if fn.__name__ in names or not names]))

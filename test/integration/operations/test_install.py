@@ -117,9 +117,6 @@ def uses_own_spatial_libraries(c, folder):
     # EPSG:31467 is reached through the grid BETA2007.gsb.
     row = query(conn, "SELECT ST_AsText(ST_Transform(ST_Centroid('SRID=4326;LINESTRING(8 50,10 50)'::geometry), 31467), 2)")
     expect(row == [("POINT(3500074.92 5540407.24)",)], row)
-    if list(pathlib.Path(ROOT).glob("build/geos/*/libgeos*")):  # The older GEOS crashes on this.
-        hull = "ST_ConcaveHull('LINESTRING(0 -0.01,10 0,20 -0.02,30 -0.01,40 0.01,50 0)'::geometry, 0.5)"
-        expect(query(conn, f"SELECT GeometryType({hull})") == [("POLYGON",)], "a new cluster has the newer GEOS")
     expect(len(loaded()) == 5 and all(f"{folder}/lib/sherd/spatial/" in path for path in loaded()), f"it has loaded {loaded()}")
 
 

@@ -76,12 +76,15 @@ def debian_packages(to):
     expect("libsqlite3-0" in needs and not re.search("libgeos|libproj|libtiff|libcurl3", needs), f"GEOS and PROJ need: {needs}")
     notices = sh(to, "dpkg-deb --fsys-tarfile sherd-server_*.deb | tar -xO ./usr/share/sherd/licenses/server.txt")
     for name in ("libraft-dev 0.15.0", "libicu-dev 72.1", "libstemmer-dev 2.2", "libjemalloc-dev", "GNU LESSER",
-                 "Lao Word Break Dictionary", "libgeos-c1v5 3.11.1", "libproj25 9.1.1", "proj-data 9.1.1"):
+                 "Lao Word Break Dictionary", "libproj25 9.1.1", "proj-data 9.1.1"):
         expect(name in notices, f"the notices lack {name}")
     parser = sh(to, "dpkg-deb --fsys-tarfile sherd-server_*.deb | tar -xO ./usr/share/sherd/licenses/libpg_query.txt")
     expect("PostgreSQL Global Development Group" in parser, "the parser's notice is missing")
     expect("libstdc++6" in needs and "libgcc-s1" in needs, f"GEOS and PROJ need Debian's C++ runtime: {needs}")
     sh(to, "for package in *.deb; do dpkg-deb --extract $package all; done; ls all/usr/share/sherd/licenses/{server,client}-gcc.txt")
+    sh(to, "ls all/usr/share/sherd/licenses/{geos,LGPL-2.1}.txt")
+    expect(len(list(pathlib.Path(to).glob("all/usr/lib/sherd/spatial/libgeos.so*"))) == 1, "the package has one version of GEOS")
+    expect("iconv" not in sh(to, "nm --dynamic all/usr/bin/sherd"), "the shell uses the host's conversions")
     expect_relative_search_paths(pathlib.Path(to, "all"))
     expect_debian_runtime_suffices(pathlib.Path(to, "all"))
     older_compilers(to, f"{to}/all/usr")

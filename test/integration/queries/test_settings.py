@@ -179,7 +179,7 @@ def backslash_quote(server: Server) -> None:
     says(wire, sql, "WARNING")
 
 
-# For each encoding, the bytes before the last one of the characters where iconv and PostgreSQL are known to differ.
+# For each encoding, the bytes before the last one of the characters where libraries and PostgreSQL are known to differ.
 ENCODING_PREFIXES = {
     "BIG5": "a1 a2 c6 c7", "EUC_CN": "a1", "EUC_JP": "a1 a2 ad 8fa2 8ff3 8ff4", "EUC_KR": "a2", "EUC_TW": "a1", "GBK": "a1",
     "GB18030": "a6 a8 fe 8135f4 823590 823591 843182 843183 953290 953297 9536b9 9630ba 9635b6", "SJIS": "81 87 fa", "UHC": "a2 c9 fe"}
@@ -241,7 +241,7 @@ def client_encoding(server: Server) -> None:
                 SELECT decode(string_to_table('{' '.join(c.hex() for c in candidates)}', ' '), 'hex')), '{source}', '{target}')""")
             return [tuple(map(bytes.fromhex, row)) for row in rows]
 
-        for name in [*ENCODING_PREFIXES, *(ONE_BYTE_ENCODINGS if is_long else ["WIN1258"])]:
+        for name in [*ENCODING_PREFIXES, *(ONE_BYTE_ENCODINGS if is_long else ["WIN1258", "LATIN10"])]:
             prefixes = [b""]
             if name in ENCODING_PREFIXES:
                 prefixes = all_prefixes(name) if is_long else list(map(bytes.fromhex, ENCODING_PREFIXES[name].split()))
@@ -260,6 +260,10 @@ def client_encoding(server: Server) -> None:
         wire = connect(server, client_encoding=name)
         wire.send((b"Q", b"SELECT '%s', convert_from('\\x%s', 'UTF8')\0" % (text, characters.encode().hex().encode())))
         expect(not said(wire.until(b"Z"), "ERROR"), f"{name} rejects what it has converted")
+    wire = connect(server, client_encoding="WIN1252")
+    for sql in b"SELECT '\x81'", b"SELECT chr(129)", b"SELECT chr(917569)":  # ICU converts the first two, and iconv drops the tag.
+        wire.send((b"Q", sql + b"\0"))
+        expect_text("".join(said(wire.until(b"Z"), "ERROR")), "22P05")
 
 
 def xmloption(server: Server) -> None:
