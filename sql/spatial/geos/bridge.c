@@ -75,7 +75,7 @@ static GEOSCoordSequence *sequence_of(struct geos_job *j, const struct geom *run
     for (size_t i = 0; padded != NULL && i < wanted; i++) { /* with the first vertex */
         memcpy(padded + i * dims, run->coords + (i < n ? i : 0) * dims, dims * sizeof(double));
     }
-    bool has_m = run->has_m && n > 0; /* GEOS 3.13 crashes when it snaps an empty line with M. */
+    bool has_m = run->has_m && n > 0; /* GEOS can crash when it snaps an empty line with M. */
     GEOSCoordSequence *s = geos.CoordSeq_copyFromBuffer(j->h, padded != NULL ? padded : run->coords,
                                                         (unsigned)wanted, run->has_z, has_m);
     mem_free(padded);
@@ -264,7 +264,6 @@ struct status *geos_job_run(struct geos_job *j, void (*step)(struct geos_job *j)
     j->error[0] = '\0';
     /* The steps on a prepared geometry do not recurse, and run once for each row. */
     size_t stack = j->x.prepared != NULL ? 0 : (j->x.vertices + j->y.vertices) * STACK_A_VERTEX;
-    stack = stack > j->stack_bytes ? stack : j->stack_bytes;
     if (stack > STACK_IN_PLACE) {
         TRY(run_deep_step(j, stack + STACK_SPARE));
     } else {

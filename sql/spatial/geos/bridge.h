@@ -30,7 +30,6 @@
     X(isValidDetail) X(isSimple) X(isRing) X(Prepare) X(PreparedGeom_destroy) X(PreparedIntersects) \
     X(PreparedContains) X(PreparedContainsProperly) X(PreparedCovers) \
     X(Distance) X(DistanceIndexed) X(NearestPoints) X(HausdorffDistance) X(HausdorffDistanceDensify) \
-    X(FrechetDistance) X(FrechetDistanceDensify) \
     X(Intersection) X(IntersectionPrec) X(Difference) X(DifferencePrec) X(SymDifference) \
     X(SymDifferencePrec) X(Union) X(UnionPrec) X(UnaryUnion) X(UnaryUnionPrec) X(ClipByRect) \
     X(BufferParams_create) X(BufferParams_destroy) X(BufferParams_setEndCapStyle) \
@@ -41,7 +40,7 @@
     X(GetCentroid) X(PointOnSurface) X(ConvexHull) X(ConcaveHull) X(ConcaveHullOfPolygons) \
     X(MinimumBoundingCircle) X(MinimumRotatedRectangle) X(TopologyPreserveSimplify) X(LineMerge) \
     X(LineMergeDirected) X(Polygonize) X(BuildArea) X(Node) X(Snap) X(Normalize) X(VoronoiDiagram) \
-    X(DelaunayTriangulation) X(Geom_extractUniquePoints)
+    X(DelaunayTriangulation)
 /* clang-format on */
 
 /* geos.Union is GEOSUnion_r, and so on. They can be called once a job has run. */
@@ -68,7 +67,6 @@ enum {
 
 struct geos_job {
     struct arena *arena; /* It holds the job, which ends with it. */
-    size_t stack_bytes;  /* what the step needs, if that is more than its vertices suggest */
     GEOSContextHandle_t h;
     void (*step)(struct geos_job *j);
     int options;

@@ -1,6 +1,7 @@
 /* Distances in the plane, and the points and lines that realize them. */
 #include "func_rows_geos.h"
 
+#include "frechet.h"
 #include "geometry/extremes.h"
 #include "pair.h"
 
@@ -9,8 +10,6 @@
 enum {
     OPTIONS = GEOS_CLOSES_RINGS | GEOS_DROPS_EMPTIES,
     PAIRS_WORTH_AN_INDEX = 100000,
-    FRECHET_BYTES_A_PAIR = 64,
-    FRECHET_STACK_A_VERTEX = 1024, /* A frame has 448 bytes on x86-64. */
 };
 
 static void step_distance(struct geos_job *j)
@@ -212,11 +211,7 @@ static void step_hausdorff(struct geos_job *j)
 
 static void step_frechet(struct geos_job *j)
 {
-    if (j->numbers[0] != 0) {
-        geos.FrechetDistanceDensify(j->h, j->x.g, j->y.g, j->numbers[0], &j->number);
-    } else {
-        geos.FrechetDistance(j->h, j->x.g, j->y.g, &j->number);
-    }
+    j->number = frechet_distance(&j->x.tree, &j->y.tree, (size_t)j->numbers[1]);
 }
 
 /* With a fraction, each segment is first cut into pieces of that share of its length. */
@@ -236,11 +231,10 @@ static struct status *give_similarity(struct eval_ctx *ctx, const struct datum *
     TRY(pair_job(ctx, &p, 0, GEOS_DROPS_EMPTIES, &s));
     struct geos_job *j = &s->job;
     double pieces = fraction != NULL ? round(1 / *fraction) : 1;
-    double n = (double)j->x.vertices * pieces, m = (double)j->y.vertices * pieces;
     j->numbers[0] = fraction != NULL ? *fraction : 0;
-    if (is_frechet) { /* GEOS allocates a table of all pairs, and fills it by recursion. */
-        TRY(arena_reserve(p.arena, (size_t)lesser_of(n * m * FRECHET_BYTES_A_PAIR, 1e18)));
-        j->stack_bytes = (size_t)(n + m) * FRECHET_STACK_A_VERTEX;
+    j->numbers[1] = pieces;
+    if (is_frechet) {
+        TRY(arena_reserve(p.arena, frechet_bytes(j->x.vertices, j->y.vertices, (size_t)pieces)));
     }
     TRY(geos_job_run(j, is_frechet ? step_frechet : step_hausdorff));
     *out = datum_float(j->number);

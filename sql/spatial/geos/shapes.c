@@ -89,27 +89,11 @@ GEOM_FUNC(fn_geos_point_on_surface)
     GIVE_APPLIED(.step = step_point_on_surface, .options = USUAL);
 }
 
-/* GEOS 3.11.1 leaves very flat triangles out of a triangulation, and can lose vertices with them. */
-static void refuse_lost_vertices(struct geos_job *j)
-{
-    GEOSGeometry *vertices = geos.Geom_extractUniquePoints(j->h, j->x.g);
-    const GEOSPreparedGeometry *hull = geos.Prepare(j->h, j->result);
-    if (vertices != NULL && hull != NULL && geos.PreparedCovers(j->h, hull, vertices) == 0) {
-        strcpy(j->error,
-               "the points are too nearly collinear for a concave hull; use ST_ConvexHull()");
-    }
-    geos.PreparedGeom_destroy(j->h, hull);
-    geos.Geom_destroy(j->h, vertices);
-}
-
 static void step_concave_hull(struct geos_job *j)
 {
     const double *v = j->numbers;
     if (v[2] == 0) {
         j->result = geos.ConcaveHull(j->h, j->x.g, v[0], v[1] != 0);
-        if (j->result != NULL && !geom_is_empty(&j->x.tree)) {
-            refuse_lost_vertices(j);
-        }
     } else if (geos.isValid(j->h, j->x.g) == 1) { /* GEOS can crash on an invalid polygon. */
         j->result = geos.ConcaveHullOfPolygons(j->h, j->x.g, v[0], false, v[1] != 0);
     } else {

@@ -166,7 +166,7 @@ def jobs():
 def memory():
     with Server(values={"sql.session_memory_mb": 16}).start() as s:
         conn = connect(s)
-        for condition in ("ST_FrechetDistance(g, g) >= 0", "ST_NPoints(ST_Buffer(g, 1, 100000)) > 0", NODING,
+        for condition in ("ST_FrechetDistance(g, g, 1e-6) >= 0", "ST_NPoints(ST_Buffer(g, 1, 100000)) > 0", NODING,
                           "ST_IsEmpty(ST_DelaunayTriangles(ST_Segmentize(g, 0.1)))"):
             # A shard allows each request 256 MB, which take some seconds to fill.
             for sql in queries(conn, condition, ("on", "off") if "--long" in sys.argv and condition == NODING else ("off",)):
@@ -261,7 +261,9 @@ def odd_input():
         tiny = "LINESTRING(-2e-160 0,0 -2e-160,0 1e-300,0 2e-160,-1e-300 0,-1e-160 5e-324,1e-323 -1e-323,1e-300 0,-2e-300 5e-324)"
         expect(sqlstate(conn, f"SELECT ST_SimplifyPreserveTopology('{tiny}', 0)") == "XX000", "GEOS would never end")
         long_line = "ST_Segmentize('LINESTRING(0 0,400000 0)'::geometry, 1)"
-        expect(run(conn, f"SELECT ST_FrechetDistance({long_line}, 'LINESTRING(0 0,1 0)')") == [(399999,)], "a deep recursion")
+        expect(run(conn, f"SELECT ST_FrechetDistance({long_line}, 'LINESTRING(0 0,1 0)')") == [(399999,)], "a long line and a short one")
+        zigzags = "'LINESTRING(8 13,15 9,11 14,12 17)', 'LINESTRING(9 7,11 17,17 16,7 8,0 2,8 12,5 8,18 8)'"
+        expect(run(conn, f"SELECT ST_FrechetDistance({zigzags}) = sqrt(185)") == [(True,)], "GEOS 3.14.1 gives 16.28")
 
 
 if __name__ == "__main__":

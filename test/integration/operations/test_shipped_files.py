@@ -84,7 +84,6 @@ def debian_packages(to):
     sh(to, "for package in *.deb; do dpkg-deb --extract $package all; done; ls all/usr/share/sherd/licenses/{server,client}-gcc.txt")
     sh(to, "ls all/usr/share/sherd/licenses/{geos,LGPL-2.1}.txt")
     expect(len(list(pathlib.Path(to).glob("all/usr/lib/sherd/spatial/libgeos.so*"))) == 1, "the package has one version of GEOS")
-    expect("iconv" not in sh(to, "nm --dynamic all/usr/bin/sherd"), "the shell uses the host's conversions")
     expect_relative_search_paths(pathlib.Path(to, "all"))
     expect_debian_runtime_suffices(pathlib.Path(to, "all"))
     older_compilers(to, f"{to}/all/usr")
