@@ -955,7 +955,7 @@ void config_reload(struct config *running, const struct config *fresh,
             char key[64];
             (void)snprintf(key, sizeof(key), "%s.%s", section->name, k->name);
             if (k->parse == config_rules_parse || k->parse == config_proxies_parse ||
-                is_same_value(k, running, fresh)) {
+                k->parse == refuse_removed || is_same_value(k, running, fresh)) {
                 continue;
             }
             if (is_reloadable(key)) {

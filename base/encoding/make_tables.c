@@ -4,6 +4,8 @@
  * They come from the converters of the pinned ICU and from exceptions.h. The shell converts too, and
  * ICU itself would make it several times as large.
  */
+#include "exceptions.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -28,8 +30,9 @@ static const struct source {
     const char *name, *converter;
     const struct exception *exceptions;
 } sources[] = {
-#define ENCODING(name, converter, ...) {name, converter, (const struct exception[]){__VA_ARGS__}},
-#include "exceptions.h"
+#define X(name, converter, ...) {name, converter, (const struct exception[]){__VA_ARGS__}},
+    ENCODINGS(X)
+#undef X
 };
 
 enum { ENTRIES_MAX = 1 << 17, POINTS = 0x110000, ASCII_END = 0x80, NO_ENTRY = -1 };

@@ -476,7 +476,6 @@ static const struct setting settings[] = {
     NOT_DRAWN("sql.password_file", sockets),
     NOT_DRAWN("sql.socket_dir", sockets),
     NOT_DRAWN("sql.grids_dir", "no workload transforms coordinates"),
-    NOT_DRAWN("sql.geos_version", "it must be empty"),
     NOT_DRAWN("sql.access", sockets),
     NOT_DRAWN("sql.proxies", sockets),
     NOT_DRAWN("tls.dir", sockets),

@@ -202,7 +202,7 @@ static void a_bad_file_is_refused_with_its_line(void **state)
     refuse(HEAD PEER "ports: {sql: 99999999999999999999999}\n", "test.yaml:6: \"ports.sql\" must");
     refuse(HEAD PEER "ports: {sql: [1]}\n", "test.yaml:6: \"ports.sql\" must be a single value");
     refuse(HEAD PEER "ports: 5\n", "test.yaml:6: \"ports\" must hold keys and values");
-    config_free(accept_text(HEAD PEER "sql:\n  geos_version:\n")); /* as in the sample of 1.0.0-rc.1 */
+    config_free(accept_text(HEAD PEER "sql:\n  geos_version:\n")); /* as in 1.0.0-rc.1's sample */
     refuse(HEAD PEER "sql: {geos_version: 3.11.1}\n", "test.yaml:6: \"sql.geos_version\" has been");
     refuse(HEAD PEER "ports: {sql: 5, grpc: 5}\n", "test.yaml: \"ports.sql\" and \"ports.grpc\"");
     refuse(HEAD PEER "raft: {heartbeat_ms: 100}\nraft: {}\n",
