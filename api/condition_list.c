@@ -488,10 +488,15 @@ const struct condition conditions[CONDITION_COUNT] = {
         .remedy = "The node's error.log gives the reason. Correct the file, and send SIGHUP again. Until then, the old access "
                   "rules apply, and a restart may fail.",
         .page = "reference/monitoring.md#logs"},
-    [CONDITION_GEOS_CHANGED] = {
-        .name = "GeosChanged", .severity = SEVERITY(WARNING), .source = CONDITION_OF_NODE,
-        .counted = "nodes whose GEOS may disagree with stored rows",
-        .remedy = "Run sherd check --all on the primary site, correct the rows that it lists, and run it again.",
-        .page = "reference/sql/spatial.md#the-version-of-geos"},
+    [CONDITION_REBUILD_PENDING] = {
+        .name = "RebuildPending", .severity = SEVERITY(NOTICE), .source = CONDITION_OF_CLUSTER,
+        .counted = "objects that are being rebuilt under new rules",
+        .remedy = "This ends by itself. Until then queries do not use them, and writes to a unique key may wait.",
+        .page = "operating/rules.md"},
+    [CONDITION_REBUILD_BLOCKED] = {
+        .name = "RebuildBlocked", .severity = SEVERITY(CRITICAL), .source = CONDITION_OF_CLUSTER,
+        .counted = "objects that cannot be rebuilt under new rules",
+        .remedy = "Correct or delete the rows that the query lists. The rebuild then ends by itself.",
+        .page = "operating/rules.md#rows-that-are-in-the-way"},
 };
 /* clang-format on */

@@ -12,6 +12,7 @@
 #include "large/functions.h"
 #include "pg_catalog/system_fill.h"
 #include "plpgsql/plpgsql.h"
+#include "rebuild/rebuild.h"
 #include "schema/hooks.h"
 #include "session/descriptors.h"
 #include "session/functions/advisory.h"
@@ -46,6 +47,7 @@ static const struct job_kind *const job_kinds[JOB_KIND_COUNT] = {
     [JOB_EXPIRY] = &expiry_job_kind,
     [JOB_SITE] = &site_job_kind,
     [JOB_FAILED_MOVE] = &failed_move_job_kind,
+    [JOB_REBUILD] = &rebuild_job_kind,
 };
 
 static void close_large_object(struct session *s, uint32_t oid)

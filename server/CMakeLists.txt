@@ -11,7 +11,7 @@ sherd_library(server
   PRIVATE_LINK PkgConfig::MICROHTTPD PkgConfig::XXHASH)
 target_sources(sherd_server PRIVATE addresses.c assess.c copies.c grpc_uploads.c health.c log_sweep.c machine.c node_channels.c node_disk.c node_encryption.c node_space.c sockets.c)
 target_sources(sherd_server PRIVATE store_folders.c store_labels.c migrations/full_stop.c migrations/migrations.c)
-target_sources(sherd_server PRIVATE verdict/audited_tables.c verdict/clocks.c verdict/damaged_files.c verdict/pair.c verdict/records.c verdict/self_check.c verdict/shared_keys.c verdict/verdict.c)
+target_sources(sherd_server PRIVATE verdict/audited_tables.c verdict/clocks.c verdict/damaged_files.c verdict/pair.c verdict/records.c verdict/rules.c verdict/self_check.c verdict/shared_keys.c verdict/verdict.c)
 target_sources(sherd_server PRIVATE crashes/keeper.c crashes/reporter.c rejoin.c salvage.c salvage_copy.c scrub.c set_aside.c)
 target_link_libraries(sherd_server PRIVATE PkgConfig::OPENSSL)
 sherd_executable(sherdd SOURCES main.c temporary.c LINK sherd_server PkgConfig::OPENSSL)

@@ -757,6 +757,7 @@ void node_stop(struct fiber *f, struct node *n)
         meta_client_hurry(n->meta);
     }
     health_watch_stop(n);
+    verdict_leave_router(f, n);
     set_aside_stop(f, n);
     scrub_stop(f, n);
     console_stop(f, n->console);

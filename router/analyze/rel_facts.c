@@ -1,6 +1,7 @@
 /* See rel_facts.h. */
 #include "rel_facts.h"
 
+#include "catalog/rule_marks.h"
 #include "sql/array.h"
 #include "sql/join.h"
 
@@ -349,7 +350,8 @@ static bool fixes_column(const struct expr *cond, int var)
 static bool fixes_key(const struct rel *filter, const Sherd__V1__IndexDesc *ix)
 {
     const struct rel *t = filter->left;
-    bool does = (ix->unique || ix->primary) && ix->where_sql[0] == '\0';
+    bool does = (ix->unique || ix->primary) && ix->where_sql[0] == '\0' &&
+                !status_consume(index_keys_check(ix));
     for (size_t k = 0; k < ix->n_columns && does; k++) {
         uint32_t ordinal = ix->columns[k]->ordinal;
         does = false;

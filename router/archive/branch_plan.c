@@ -12,6 +12,7 @@
 #include "catalog/acl.h"
 #include "catalog/collation.h"
 #include "catalog/definition.h"
+#include "catalog/rule_marks.h"
 #include "catalog/table.h"
 #include "catalog/vector_index.h"
 #include "metadata/bases.h"
@@ -37,7 +38,7 @@ const char *branch_copy_reason(const Sherd__V1__TableDesc *t)
         }
     }
     for (size_t i = 0; i < t->n_indexes; i++) {
-        if (status_consume(index_order_check(t->indexes[i]))) {
+        if (!index_is_abandoned(t->indexes[i]) && status_consume(index_keys_check(t->indexes[i]))) {
             return "One of its indexes was built with another version of ICU, libstemmer, GEOS or "
                    "PROJ.";
         }

@@ -8,6 +8,7 @@
 
 #include "catalog/acl.h"
 #include "analyze/analyze.h"
+#include "analyze/rules/stale.h"
 
 #include "base/buggify.h"
 #include "base/log.h"
@@ -202,7 +203,9 @@ static struct status *read_table(struct planning *p, struct object *o)
             o->copy_reason = "Its rows have the names of roles.";
         }
     }
-    if (!may_share || o->copy_reason != NULL) {
+    bool is_copied = !may_share || o->copy_reason != NULL;
+    rules_take_restored(p->d->catalog, p->d->a, object_table(o), is_copied);
+    if (is_copied) {
         forget_storage(p->d->a, object_table(o));
     }
     return NULL;

@@ -15,6 +15,7 @@
 
 #include "base/catalog_memory.h"
 #include "metadata/cluster_time.h"
+#include "router/rules.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -558,6 +559,7 @@ struct status *archive_statement(struct fiber *f, struct session *s, const char 
     TRY(x.run != NULL ? see_end(f, s, x.run, x.time) : NULL);
     if (x.c.verb == VERB_RESTORE) { /* A timeout cannot undo it, and ends only the wait. */
         status_free(catalog_lease_spread(f, session_router(s)));
+        rules_resume(session_router(s));
     }
     return sink->complete(f, sink, x.c.tag);
 }

@@ -14,8 +14,6 @@
 #include "names.h"
 #include "router/router.h"
 #include "sql/collator.h"
-#include "sql/search.h"
-#include "sql/spatial/index.h"
 
 #include <ctype.h>
 #include <stdio.h>
@@ -343,52 +341,4 @@ struct status *collation_check_type(struct arena *a, type_oid type)
                ? NULL
                : status_sql(INVALID, "42804", "collations are not supported by type %s",
                             type_format(a, type, -1));
-}
-
-static struct status *index_libraries_check(const Sherd__V1__IndexDesc *ix)
-{
-    if (ix->icu_major != 0 && ix->icu_major != collator_icu_major()) {
-        return status_hint(status_sql(INVALID, "55000",
-                                      "index \"%s\" was built with ICU %u, but this node has ICU %u",
-                                      ix->name, ix->icu_major, collator_icu_major()),
-                           "Give all nodes the same version of ICU, then REINDEX it.");
-    }
-    if (ix->stemmer[0] != '\0' && strcmp(ix->stemmer, stemmer_fingerprint()) != 0) {
-        return status_hint(
-            status_sql(INVALID, "55000",
-                       "index \"%s\" was built with the stemmer %s, but this node has the stemmer %s",
-                       ix->name, ix->stemmer, stemmer_fingerprint()),
-            "Give all nodes the same version of libstemmer, then REINDEX it.");
-    }
-    if (ix->spatial_libraries[0] != '\0' && strcmp(ix->spatial_libraries, SPATIAL_LIBRARIES) != 0) {
-        return status_hint(status_sql(INVALID, "55000",
-                                      "index \"%s\" was built with %s, but this node has %s", ix->name,
-                                      ix->spatial_libraries, SPATIAL_LIBRARIES),
-                           "Give all nodes the same release and grids, then REINDEX it.");
-    }
-    return NULL;
-}
-
-struct status *index_order_check(const Sherd__V1__IndexDesc *ix)
-{
-    TRY(index_libraries_check(ix));
-    for (size_t i = 0; i < ix->n_columns; i++) {
-        const Sherd__V1__IndexColumn *c = ix->columns[i];
-        if (c->locale[0] == '\0') {
-            continue;
-        }
-        if (locale_name(c->locale)[0] !=
-            '(') { /* Those of a row's fields are checked at each use. */
-            TRY(collator_check(c->locale));
-        }
-        if (strcmp(collator_version(c->locale), c->locale_version) != 0) {
-            return status_hint(status_sql(INVALID, "55000",
-                                          "index \"%s\" is in version %s of the order of \"%s\", "
-                                          "but this node has version %s",
-                                          ix->name, c->locale_version, locale_name(c->locale),
-                                          collator_version(c->locale)),
-                               "Give all nodes the same version of ICU, then REINDEX it.");
-        }
-    }
-    return NULL;
 }

@@ -55,8 +55,6 @@ bool locale_is_known(const char *name);
 struct status *collation_check_type(struct arena *a, type_oid type) STATUS_MUST_CHECK;
 /* Of a value that nothing gave another; 0: the type has none. */
 uint32_t type_collation(type_oid type);
-/* 55000 when its keys are of another version of ICU: this node must not read or write them. */
-struct status *index_order_check(const Sherd__V1__IndexDesc *ix) STATUS_MUST_CHECK;
 
 /* Whether PostgreSQL 15 and sherd 0.10 lack it. */
 static inline bool collation_is_newer(uint32_t oid)

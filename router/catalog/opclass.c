@@ -3,6 +3,7 @@
 
 #include "collation.h"
 #include "base/turn.h"
+#include "catalog/rule_marks.h"
 #include "sql/codec.h"
 #include "sql/extension_terms.h"
 #include "sql/spatial/index.h"
@@ -173,7 +174,7 @@ struct status *index_term_keys(const Sherd__V1__TableDesc *t, const Sherd__V1__I
                                const struct datum *row, struct slice row_key, struct terms *out)
 {
     struct buf key = {0};
-    struct status *st = index_order_check(ix);
+    struct status *st = index_keys_check(ix);
     for (size_t c = 0; c < ix->n_columns && st == NULL; c++) {
         uint32_t ordinal = ix->columns[c]->ordinal;
         int first = out->n;

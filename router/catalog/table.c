@@ -13,6 +13,7 @@
 #include "base/mem.h"
 #include "base/scoped.h"
 #include "catalog/definition.h"
+#include "catalog/rule_marks.h"
 #include "collation.h"
 #include "sql/codec.h"
 
@@ -188,7 +189,7 @@ struct status *index_prefix_key(const Sherd__V1__TableDesc *t, const Sherd__V1__
     if (n < nhashed) {
         return status_new(INTERNAL, "part of a hashed key has no bucket");
     }
-    TRY(index_order_check(ix));
+    TRY(index_keys_check(ix));
     struct buf hashed = {0};
     for (int i = 0; i < nhashed; i++) {
         struct key_column kc = index_key_column(t, ix->columns[i]);

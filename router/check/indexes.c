@@ -8,6 +8,7 @@
  */
 #include "checker.h"
 
+#include "analyze/rules/stale.h"
 #include "base/check.h"
 #include "base/scoped.h"
 #include "catalog/collation.h"
@@ -37,7 +38,7 @@ static struct finding about_index(const struct index_checks *all, const struct i
 {
     return (struct finding){.problem = problem,
                             .table = all->table,
-                            .object = k->ix->name,
+                            .object = index_original(all->table, k->ix)->name,
                             .row_key = row_key,
                             .detail = detail};
 }
@@ -62,19 +63,17 @@ static struct status *prepare_index(struct index_checks *all, const struct table
     const struct slice no_row = {0};
     struct index_check k = {.ix = index->desc,
                             .where = key_without_checks(c->table_arena, index->where)};
-    struct status *st = index_order_check(k.ix);
-    if (st != NULL) {
-        struct finding found = about_index(all, &k, PROBLEM_OUTDATED_INDEX, no_row,
-                                           arena_strdup(c->row_arena, st->message));
-        status_free(st);
-        return check_report(c, found);
+    if (ruled_is_stale(c->f, &c->x->env, all->table, ruled_index(k.ix))) {
+        struct status *why = index_keys_check(k.ix);
+        const char *detail = why != NULL ? arena_strdup(c->row_arena, why->message)
+                                         : "It was built under other rules.";
+        status_free(why);
+        return check_report(c, about_index(all, &k, PROBLEM_OUTDATED_INDEX, no_row, detail));
     }
-    if (exclusion_ignores_collation(c->x->env.catalog, all->table, k.ix)) {
-        TRY(check_report(c, about_index(all, &k, PROBLEM_OUTDATED_INDEX, no_row,
-                                        "It ignores its nondeterministic collation, so it may "
-                                        "have admitted rows that conflict.")));
+    if (k.ix->primary) {
+        return NULL;
     }
-    st = vector_tree_verify(&(struct tree_reader){c->f, c->x->env.router, c->x->txn}, all->table,
+    struct status *st = vector_tree_verify(&(struct tree_reader){c->f, c->x->env.router, c->x->txn}, all->table,
                             k.ix);
     if (status_is(st, STATUS_CORRUPT)) {
         status_free(st);
@@ -114,8 +113,8 @@ struct status *index_checks_create(struct checker *c, const struct table_write *
     all->table = rules->table;
     all->v = ARENA_ARRAY(c->table_arena, struct index_check, rules->nindexes);
     all->expected = check_sorter_create(c->table_arena);
-    for (int i = 1; i < rules->nindexes; i++) {
-        if (is_complete_at(rules->indexes[i].desc, c->snapshot)) {
+    for (int i = 0; i < rules->nindexes; i++) {
+        if (i == 0 || is_complete_at(rules->indexes[i].desc, c->snapshot)) {
             TRY(prepare_index(all, rules, &rules->indexes[i]));
         }
     }

@@ -7,12 +7,11 @@
 #include "analyze/execute_right.h"
 #include "analyze/expr/domain.h"
 #include "analyze/routine/index_code.h"
-#include "analyze/routine/key_rules.h"
+#include "analyze/rules/uses.h"
 #include "base/scoped.h"
 #include "catalog/acl.h"
 #include "catalog/derived/row_values.h"
 #include "catalog/names.h"
-#include "router/geos_change.h"
 #include "sql/numeric.h"
 #include "sql/spatial/index.h"
 
@@ -23,11 +22,11 @@ struct row_rule {
 };
 
 struct row_check {
+    bool has_keys; /* This node can compute the keys of the rows. */
     struct checker *c;
     struct table_write rules;
     struct row_rule *checks;    /* by rules.check_exprs */
     struct row_rule *generated; /* by rules.generated */
-    bool is_incomplete;         /* A rule was skipped for a cause that the user can remove. */
     struct datum *row;
     struct slice key;
 };
@@ -49,19 +48,19 @@ static void note_ordinal(void *ctx, int ordinal)
     *(int *)ctx = ordinal;
 }
 
-struct spatial_search {
+struct rule_search {
     const struct row_check *r;
     bool is_found;
 };
 
-static void note_spatial_call(struct expr **node, void *ctx)
+static void note_ruled_call(struct expr **node, void *ctx)
 {
-    struct spatial_search *s = ctx;
+    struct rule_search *s = ctx;
     const struct func_def *f = (*node)->func;
     if (f != NULL) {
         s->is_found |=
             f->routine_id != 0
-                ? routine_uses_spatial_library(&s->r->c->x->env, s->r->rules.table, f->routine_id)
+                ? routine_uses_rules(s->r->c->x->env.catalog, s->r->rules.table, f->routine_id)
                 : func_uses_spatial_library(f);
     }
 }
@@ -86,7 +85,7 @@ static void seal_calls(const struct row_check *r, struct expr **io)
 
 /* A condition that is not immutable may have been true when the row was written. So may one that calls
  * a user's function, whatever that declares, and the function could have side effects. It is worth
- * running sealed if it depends on the version of GEOS. Only the table's owner may choose its search path. */
+ * running sealed if it depends on rules that can change. Only the table's owner may choose its search path. */
 static struct row_rule choose_rule(struct row_check *r, const struct expr *e, const char *what,
                                    const char *name)
 {
@@ -101,15 +100,14 @@ static struct row_rule choose_rule(struct row_check *r, const struct expr *e, co
         return rule;
     }
     struct expr *root = (struct expr *)(uintptr_t)e;
-    struct spatial_search spatial = {.r = r};
+    struct rule_search search = {.r = r};
     if (r->c->out != NULL && check_is_immutable(e)) {
-        expr_walk(&root, note_spatial_call, &spatial);
+        expr_walk(&root, note_ruled_call, &search);
     }
-    if (!spatial.is_found) {
+    if (!search.is_found) {
         check_note_skipped(r->c, t, what, name, "It calls a function that is not inlined");
     } else if (status_consume(acl_need_owner(env_reader(env), acl_of_table(env->catalog, t)))) {
         check_note_skipped(r->c, t, what, name, "Only the table's owner can check it");
-        r->is_incomplete = true;
     } else {
         seal_calls(r, &root);
         rule.e = root;
@@ -166,7 +164,6 @@ static struct status *report_failure(struct row_check *r, struct row_rule *rule,
                        is_mutable
                            ? "Its function depends on more than its arguments"
                            : arena_printf(r->c->row_arena, "Its function fails: %s", st->message));
-    r->is_incomplete |= !is_mutable;
     rule->e = NULL;
     status_free(st);
     return NULL;
@@ -247,7 +244,7 @@ static struct status *verify_condition(struct row_check *r, struct row_rule *rul
 static struct status *verify_row(struct row_check *r)
 {
     const struct table_write *rules = &r->rules;
-    TRY(verify_key(r));
+    TRY(r->has_keys ? verify_key(r) : NULL);
     TRY(verify_not_null(r));
     for (int i = 0; i < rules->ngenerated - rules->nvirtual; i++) {
         if (r->generated[i].e != NULL) {
@@ -270,14 +267,6 @@ static struct status *verify_row(struct row_check *r)
     return NULL;
 }
 
-/* Whether the committed rows are known to be right. */
-static bool has_passed(const struct row_check *r)
-{
-    const struct checker *c = r->c;
-    return c->out != NULL && c->tallies == NULL && !r->is_incomplete &&
-           !txn_has_writes(c->x->txn) && txn_as_of(c->x->txn) == 0;
-}
-
 struct status *check_table_rows(struct checker *c, const Sherd__V1__TableDesc *t)
 {
     struct row_check r = {.c = c};
@@ -293,6 +282,7 @@ struct status *check_table_rows(struct checker *c, const Sherd__V1__TableDesc *t
         return check_report_error(c, (struct finding){.problem = PROBLEM_DEFINITION, .table = t},
                                   st);
     }
+    r.has_keys = !status_consume(index_keys_check(t->indexes[0]));
     choose_checks(&r);
     choose_generated(&r);
     struct index_checks *indexes;
@@ -303,8 +293,7 @@ struct status *check_table_rows(struct checker *c, const Sherd__V1__TableDesc *t
         arena_reset(c->row_arena);
         TRY(check_reader_next(c, &rows));
         if (rows.is_at_end) {
-            TRY(index_checks_finish(indexes));
-            return has_passed(&r) ? geos_change_note_checked(c->f, env.router, t->id) : NULL;
+            return index_checks_finish(indexes);
         }
         r.row = rows.row;
         r.key = rows.key;

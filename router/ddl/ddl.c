@@ -22,6 +22,7 @@
 #include "schema/role_uses.h"
 
 #include "analyze/analyze.h"
+#include "analyze/rules/stale.h"
 #include "catalog/fields.h"
 #include "catalog/names.h"
 #include "catalog/search_path.h"
@@ -137,6 +138,9 @@ void ddl_put(struct ddl *d, struct slice key, const void *message)
 {
     if (((const ProtobufCMessage *)message)->descriptor == &sherd__v1__table_desc__descriptor) {
         index_routines_record(d, (Sherd__V1__TableDesc *)(uintptr_t)message);
+        if (d->x != NULL) {
+            rules_record_new(d->catalog, d->a, (Sherd__V1__TableDesc *)(uintptr_t)message);
+        }
         index_buckets_request(d, message);
         const Sherd__V1__TableDesc *t = message, *old = catalog_table_by_id(d->catalog, t->id);
         if (d->schema != NULL && old != NULL) {

@@ -165,7 +165,7 @@ struct status *registry_cancel(struct fiber *f, struct router *r, uint64_t id, b
 static bool belongs_to_other_site(struct router *r, enum job_kind_id kind)
 {
     return (kind == JOB_CRON || kind == JOB_TTL || kind == JOB_RECONCILE || kind == JOB_VECTOR ||
-            kind == JOB_SUBSCRIPTION || kind == JOB_EXPIRY) &&
+            kind == JOB_SUBSCRIPTION || kind == JOB_EXPIRY || kind == JOB_REBUILD) &&
            (site_is_in_doubt(r) || r->site.role != 0);
 }
 
@@ -451,17 +451,27 @@ bool job_is_admitted(struct router *r, enum job_kind_id kind, const struct job_i
     return kind_of(r, kind)->admits == NULL || kind_of(r, kind)->admits(r, info);
 }
 
-void registry_request(struct router *r, enum job_kind_id kind, uint64_t id)
+static void request(struct router *r, enum job_kind_id kind, uint64_t id, bool repeats)
 {
     /* A job with a record is then found by another router, or by this one's successor. */
     if (r->is_closing || !job_is_admitted(r, kind, &(struct job_info){.id = id})) {
         return;
     }
-    struct active_job *job = new_job(r, kind, id, true);
+    struct active_job *job = new_job(r, kind, id, repeats);
     if (job != NULL) {
         registry_start(job);
         registry_unref(job);
     }
+}
+
+void registry_request(struct router *r, enum job_kind_id kind, uint64_t id)
+{
+    request(r, kind, id, true);
+}
+
+void registry_need(struct router *r, enum job_kind_id kind, uint64_t id)
+{
+    request(r, kind, id, false);
 }
 
 struct status *registry_await(struct fiber *f, struct active_job *job, bool *out_goes_on)

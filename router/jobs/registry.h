@@ -27,6 +27,7 @@ enum job_kind_id {
     JOB_EXPIRY,      /* drops the databases that have expired */
     JOB_SITE,        /* follows a primary, or changes the role of this site */
     JOB_FAILED_MOVE, /* tells of a failure for a while, and then deletes its record */
+    JOB_REBUILD,     /* brings the stale objects of a table under the present rules */
     JOB_KIND_COUNT
 };
 
@@ -139,6 +140,8 @@ void registry_destroy(struct router *r);
 
 /* Starts the job. If it is under way on this node, it runs once more afterwards. It does not park. */
 void registry_request(struct router *r, enum job_kind_id kind, uint64_t id);
+/* The same, but a job that is under way is left as it is. */
+void registry_need(struct router *r, enum job_kind_id kind, uint64_t id);
 
 /* For a caller that stores the record itself. Returns NULL if the job is held already. Otherwise the
  * caller sets job->record, may call registry_start(), and calls registry_unref(). */

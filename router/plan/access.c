@@ -10,6 +10,7 @@
 #include "analyze/analyze.h"
 #include "analyze/rel_facts.h"
 #include "catalog/partition.h"
+#include "catalog/rule_marks.h"
 #include "controls.h"
 #include "index_use.h"
 #include "search.h"
@@ -294,8 +295,7 @@ static void consider(struct choice *c, const struct index_terms *x, struct acces
     path.way = access_way(c->p, q, c->ways, path.scan);
     access_cost(c->p, q, c->passing, &path);
     path.penalty = access_penalty(c->p, q, c->ways, &path);
-    if ((c->best.scan == NULL || is_better(c, &path)) &&
-        index_is_usable(c->p, x->index, q->is_final)) {
+    if (c->best.scan == NULL || is_better(c, &path)) {
         c->best = path;
     }
 }
@@ -303,8 +303,18 @@ static void consider(struct choice *c, const struct index_terms *x, struct acces
 static void consider_index(struct choice *c, const Sherd__V1__IndexDesc *ix)
 {
     const struct access_request *q = c->q;
-    struct index_terms x = terms_of(c->p, q, ix, false);
+    /* Rows under keys that this node cannot compute can still be read, all of them and in no order. */
+    bool is_unordered = ix->primary && status_consume(index_keys_check(ix));
+    struct index_terms x = terms_of(c->p, q, ix, is_unordered);
     struct access_path plain = path_of(q, &x, 0);
+    if (is_unordered) {
+        struct access_request any_order = *q;
+        any_order.wish = NULL;
+        c->q = &any_order;
+        consider(c, &x, plain);
+        c->q = q;
+        return;
+    }
     bool must_search = false;
     if (ix->primary && !plain.scan->is_point) {
         struct access_path searched = path_of(q, &x, 0);

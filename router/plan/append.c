@@ -25,7 +25,8 @@ static void plan_pruning(struct pruning c, const struct partition *level, int nc
                          struct expr **conds, struct append *x)
 {
     if (level->key == NULL || family_of(level->table) != NULL ||
-        method_is_off(c.p, PLAN_METHOD_PARTITION_PRUNING)) {
+        method_is_off(c.p, PLAN_METHOD_PARTITION_PRUNING) ||
+        partition_key_is_stale(c.p, level->table)) {
         return;
     }
     struct arena *a = c.p->estimates->a;
@@ -185,8 +186,8 @@ static void leaf_end(const struct leaf *l, struct pnode *n, int number, struct p
 }
 
 /* Whether the leaves follow each other in the order of this key. */
-static bool leaves_are_sorted(const struct rel *table, const struct partition *p,
-                              const struct rel_sort *sort)
+static bool leaves_are_sorted(const struct planner *planner, const struct rel *table,
+                              const struct partition *p, const struct rel_sort *sort)
 {
     if (p->key == NULL) {
         return true;
@@ -196,8 +197,9 @@ static bool leaves_are_sorted(const struct rel *table, const struct partition *p
                      p->keys[0]->kind == EXPR_COLUMN &&
                      table->col_vars[p->keys[0]->index] == sort->var &&
                      strcmp(p->key->columns[0]->locale, sort->locale != NULL ? sort->locale : "") == 0;
+    is_sorted = is_sorted && !partition_key_is_stale(planner, p->table);
     for (int i = 0; i < p->nchildren && is_sorted; i++) {
-        is_sorted = leaves_are_sorted(table, &p->children[i], sort);
+        is_sorted = leaves_are_sorted(planner, table, &p->children[i], sort);
     }
     return is_sorted;
 }
@@ -259,7 +261,7 @@ struct status *append_scan(struct planner *p, struct rel *table, int nconds, str
         presorted = own.presorted < presorted ? own.presorted : presorted;
     }
     if (presorted > 0 && wish_key_is_column(wish, 0) &&
-        leaves_are_sorted(table, &x->tree->root, &wish->sorts[0])) {
+        leaves_are_sorted(p, table, &x->tree->root, &wish->sorts[0])) {
         wish_answer(wish, presorted);
         x->is_reverse = wish->sorts[0].is_desc;
     } else if (presorted > 0 && wish->limit > 0 && table->lock == LOCK_NONE) {

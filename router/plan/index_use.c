@@ -4,9 +4,11 @@
 #include "analyze/analyze.h"
 #include "analyze/execute_right.h"
 #include "analyze/routine/index_code.h"
+#include "analyze/rules/stale.h"
 #include "analyze/uncleared_keys.h"
 #include "catalog/acl.h"
 #include "catalog/collation.h"
+#include "catalog/vector_index.h"
 #include "simplify.h"
 
 /* ---- expressions of descriptors, for the planner ---- */
@@ -65,21 +67,23 @@ const struct expr *index_expr(struct planner *p, const struct rel *table, const 
     return k->e;
 }
 
-bool index_is_usable(const struct planner *p, const Sherd__V1__IndexDesc *ix, bool warns)
+bool index_is_stale(const struct planner *p, const Sherd__V1__TableDesc *t,
+                    const Sherd__V1__IndexDesc *ix)
 {
-    struct status *st = index_order_check(ix);
-    if (st == NULL || !warns || p->env->session == NULL) {
-        return !status_consume(st);
-    }
-    env_notice(p->env, status_detail(st, "The index is not used."), "WARNING");
-    return false;
+    return ruled_is_stale(p->f, p->env, t, ruled_index(ix));
+}
+
+bool partition_key_is_stale(const struct planner *p, const Sherd__V1__TableDesc *t)
+{
+    return ruled_is_stale(p->f, p->env, t, ruled_partition_key(t));
 }
 
 bool index_has_rows(struct planner *p, const struct rel *table, const Sherd__V1__IndexDesc *ix,
                     int nconds, struct expr *const *conds)
 {
     if (!plan_env_may_scan(p->env, ix) ||
-        (!ix->primary && (p->env->avoids_indexes ||
+        (!ix->primary && (p->env->avoids_indexes || index_is_stale(p, table->table, ix) ||
+                          (ix->replaces_oid != 0 && !index_is_vector(ix)) ||
                           status_consume(index_check_cleared_keys(p->env, table->table, ix))))) {
         return false;
     }

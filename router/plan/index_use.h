@@ -14,8 +14,10 @@
 /* An expression of the table's descriptor, over the vars of its REL_TABLE; NULL: it uses none that
  * can be read. Planned once for a table. */
 const struct expr *index_expr(struct planner *p, const struct rel *table, const char *sql);
-/* False if this node's ICU or stemmer is not the one that the index was built with. */
-bool index_is_usable(const struct planner *p, const Sherd__V1__IndexDesc *ix, bool warns);
+/* See analyze/rules/stale.h. index_has_rows() is false for a stale secondary index. */
+bool index_is_stale(const struct planner *p, const Sherd__V1__TableDesc *t,
+                    const Sherd__V1__IndexDesc *ix);
+bool partition_key_is_stale(const struct planner *p, const Sherd__V1__TableDesc *t);
 /* The index may be read, and has all rows that the conditions select. */
 bool index_has_rows(struct planner *p, const struct rel *table, const Sherd__V1__IndexDesc *ix,
                     int nconds, struct expr *const *conds);

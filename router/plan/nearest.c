@@ -232,8 +232,7 @@ static bool takes_spatial_index(struct planner *p, const struct access_request *
             if (index_term_class(q->table->table, ix, column) == &terms_of_spatial &&
                 !uses_any(key->args[1 - side], q->table) &&
                 is_indexed_value(p, q->table, ix->columns[column], key->args[side]) &&
-                index_has_rows(p, q->table, ix, q->nconds, q->conds) &&
-                index_is_usable(p, ix, q->is_final)) {
+                index_has_rows(p, q->table, ix, q->nconds, q->conds)) {
                 out->index = ix;
                 out->column = column;
                 out->value = key->args[1 - side];

@@ -384,6 +384,9 @@ struct status *table_write_make(struct fiber *f, const struct plan_env *env, str
 /* table_check_cleared_keys() for the table and its leaves. */
 struct status *write_check_cleared_keys(const struct plan_env *env,
                                         const struct table_write *w) STATUS_MUST_CHECK;
+/* Likewise rules_admit_write(). */
+struct status *write_check_rules(struct fiber *f, const struct plan_env *env, const struct dml *d,
+                                 const struct table_write *w) STATUS_MUST_CHECK;
 /* partition_write.c: the end of table_write_make(). */
 struct status *table_write_family(struct fiber *f, const struct plan_env *env, struct arena *a,
                                   const struct dml *d, struct table_write *w) STATUS_MUST_CHECK;

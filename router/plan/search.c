@@ -143,8 +143,7 @@ static struct search *of_operator(const struct finder *f, const struct conjuncti
             s.condition.column_type = c->type;
             if (index_term_class(t, s.index, s.column)->serves(&s.condition) &&
                 is_indexed(f, c, searched(&s, t, e->args[side])) &&
-                index_has_rows(f->p, f->table, s.index, all->n, all->conds) &&
-                index_is_usable(f->p, s.index, f->q->is_final)) {
+                index_has_rows(f->p, f->table, s.index, all->n, all->conds)) {
                 return memcpy(ARENA_NEW(f->p->estimates->a, struct search), &s, sizeof(s));
             }
         }
@@ -197,7 +196,7 @@ static struct candidate of_index(const struct finder *f, const struct conjunctio
     for (int i = 0; i < all->nown; i++) {
         helps |= path.narrows[i];
     }
-    if (!helps || !index_is_usable(p, ix, false)) {
+    if (!helps) {
         return (struct candidate){0};
     }
     struct search *s = ARENA_NEW(p->estimates->a, struct search);

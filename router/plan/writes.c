@@ -19,6 +19,7 @@
 #include "analyze/rel_facts.h"
 #include "analyze/rights.h"
 #include "analyze/routine/index_code.h"
+#include "analyze/rules/stale.h"
 #include "analyze/session_formats.h"
 #include "analyze/uncleared_keys.h"
 #include "analyze/view.h"
@@ -46,6 +47,7 @@ const Sherd__V1__IndexDesc *foreign_child_index(const struct catalog *cat,
     for (size_t i = 0; i < child->n_indexes && !table_is_partitioned(child); i++) {
         const Sherd__V1__IndexDesc *ix = child->indexes[i];
         bool ok = ix->state == SHERD__V1__INDEX_STATE__INDEX_PUBLIC && !ix->inverted &&
+                  ix->replaces_oid == 0 && !status_consume(index_keys_check(ix)) &&
                   ix->n_columns >= c->n_ordinals &&
                   (int)c->n_ordinals >= index_hash_columns(child, ix) &&
                   (ix->where_sql == NULL || ix->where_sql[0] == '\0');
@@ -330,7 +332,7 @@ struct status *table_write_make(struct fiber *f, const struct plan_env *env, str
     }
     for (size_t i = 0; i < t->n_columns; i++) { /* of the indexes; they may read the others */
         struct expr *e;
-        if (index_has_expr(t, (uint32_t)i)) {
+        if (index_keeps_expr(t, (uint32_t)i)) {
             TRY(blame_column(derived_expr(f, env, a, t, d, NULL, (uint32_t)i, &e), t, (uint32_t)i));
             w->generated[w->ngenerated++] = (struct set_item){.ordinal = (int)i, .value = e};
             w->nvirtual++;
@@ -360,7 +362,9 @@ struct status *table_write_make(struct fiber *f, const struct plan_env *env, str
         struct index_write *iw = &w->indexes[w->nindexes++];
         iw->desc = t->indexes[i];
         iw->is_key_changed = key_changes(d, t, t->indexes[i]);
-        if (iw->desc->where_sql != NULL && iw->desc->where_sql[0] != '\0') {
+        if (index_is_abandoned(iw->desc)) {
+            iw->where = expr_const(a, TYPE_BOOL, datum_bool(false));
+        } else if (iw->desc->where_sql != NULL && iw->desc->where_sql[0] != '\0') {
             TRY(blame_definition(derived_expr(f, env, a, t, d, iw->desc->where_sql, 0, &iw->where),
                                  t, "index", iw->desc->name));
         }
@@ -683,6 +687,22 @@ struct status *write_check_cleared_keys(const struct plan_env *env, const struct
     return table_check_cleared_keys(env, w->table);
 }
 
+struct status *write_check_rules(struct fiber *f, const struct plan_env *env, const struct dml *d,
+                                 const struct table_write *w)
+{
+    bool only_recomputes = d->tag == PLAN_UPDATE;
+    for (int i = 0; only_recomputes && i < d->nsets; i++) {
+        only_recomputes = d->table->columns[d->sets[i].ordinal]->generated_sql[0] != '\0';
+    }
+    enum rules_write write = d->tag == PLAN_DELETE ? RULES_WRITE_DELETE
+                             : only_recomputes     ? RULES_WRITE_RECOMPUTE
+                                                   : RULES_WRITE_ANY;
+    for (int i = 0; i < w->nleaves; i++) {
+        TRY(rules_admit_write(f, env, w->leaves[i].table, write));
+    }
+    return w->tree == NULL ? rules_admit_write(f, env, w->table, write) : NULL;
+}
+
 struct status *plan_write_make(struct planner *p, struct dml *d, struct pnode *input,
                                struct plan_write **out)
 {
@@ -694,6 +714,7 @@ struct status *plan_write_make(struct planner *p, struct dml *d, struct pnode *i
     struct call_mark before = calls_mark(p->env);
     TRY(table_write_make(p->f, p->env, p->a, d->table, is_insert || is_merge ? NULL : d, &w->t));
     TRY(write_check_cleared_keys(p->env, &w->t));
+    TRY(write_check_rules(p->f, p->env, d, &w->t));
     if (d->tag == PLAN_DELETE) { /* It evaluates only the expressions of indexes, to find the entries. */
         calls_exempt(p->env, before, EXEMPT_STORED_VALUES);
     }

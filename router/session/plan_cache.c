@@ -21,14 +21,18 @@
 #include "router_internal.h"
 
 #include "analyze/rights.h"
+#include "analyze/rules/stale.h"
 #include "base/mem.h"
 #include "base/metrics.h"
 #include "catalog/cache_sweep.h"
 #include "catalog/triggers.h"
+#include "ddl/rules/marking.h"
 #include "current_names.h"
 #include "schema/catalog_lease.h"
+#include "schema/schema_waits.h"
 #include "stats/stats.h"
 #include "session/routine/sealed.h"
+#include "txn/txn_uses.h"
 
 #include <xxhash.h>
 
@@ -259,12 +263,51 @@ static uint64_t known_revisions(struct router *r)
     return sum;
 }
 
+/* Marking waits for all transactions that have used the table, and the later steps only for its writers. */
+static bool holds_up_rebuild(struct session *s, uint32_t table_id)
+{
+    SCOPED_CATALOG(c, s->router);
+    const struct table_use *use = s->txn != NULL ? txn_use_of(s->txn, table_id) : NULL;
+    const Sherd__V1__TableDesc *t = catalog_table_by_id(c, table_id);
+    return use != NULL && t != NULL &&
+           (!marking_has_begun(t) || txn_has_written(s->txn, table_id));
+}
+
+/* Waits as for a lock until the table takes writes again. It takes `refusal`. */
+static struct status *await_rebuild(struct fiber *f, struct session *s, uint32_t table_id,
+                                    struct status *refusal)
+{
+    enum { LOOK_MS = 20 };
+    struct schema_wait w;
+    struct status *st = NULL;
+    schema_wait_begin(&w, s->router, s->txn, session_lock_timeout_ms(s));
+    w.session = s->id;
+    w.table_id = table_id;
+    w.mode = TABLE_ROW_EXCLUSIVE;
+    do {
+        w.has_news = false;
+        st = schema_wait_pause(f, &w, LOOK_MS);
+    } while (st == NULL && rules_hold_writers(f, s->router, table_id));
+    schema_wait_end(&w);
+    st = st != NULL && !st->is_static ? status_detail(st, "It has waited for a rebuild: %s.", refusal->message) : st;
+    status_free(refusal);
+    return st;
+}
+
 struct status *session_catch_up(struct fiber *f, struct session *s, struct status *st,
                                 struct lookups *lookups, bool *out_again)
 {
     *out_again = false;
     if (st == NULL || !is_of_catalog(st, lookups->has_any)) {
         return st;
+    }
+    if (rules_error_passes(st) && lookups->locked_table != 0) {
+        uint32_t table_id = lookups->locked_table;
+        lookups->locked_table = 0;
+        TRY(holds_up_rebuild(s, table_id) ? st : NULL);
+        TRY(await_rebuild(f, s, table_id, st));
+        *out_again = true;
+        return NULL;
     }
     if (lookups->locked_table != 0 && !lookups->has_waited) {
         struct plan_dep table = {.id = lookups->locked_table,

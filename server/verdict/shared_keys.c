@@ -8,6 +8,9 @@
 #include "base/config/outside.h"
 #include "base/disk/encryption.h"
 #include "base/tls/revocation.h"
+#include "sql/collator.h"
+#include "sql/search.h"
+#include "sql/spatial/versions.h"
 #include "node_encryption.h"
 #include "sql/spatial/worker.h"
 
@@ -196,6 +199,9 @@ void shared_keys_report(const struct shared_keys *k, const struct config *c, str
             arena_printf(a, "ca.crt %016" PRIx64, tls_authorities_fingerprint(c->tls)));
     }
     if (c->role_router || c->role_shard) {
+        add(out, a, LIBRARIES_KEY,
+            arena_printf(a, "ICU %u, stemmer %s, PROJ %s", collator_icu_major(),
+                         stemmer_fingerprint(), spatial_proj_version()));
         add(out, a, "sql.grids_dir", spatial_grids_fingerprint());
         if (k->tzdata[0] != '\0') {
             add(out, a, "tzdata", k->tzdata);

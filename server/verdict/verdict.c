@@ -9,7 +9,6 @@
 #include "base/scoped.h"
 #include "base/zone_set.h"
 #include "metadata/cluster_time.h"
-#include "router/geos_change.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -23,7 +22,7 @@ struct verdict_watch {
     struct shared_keys keys;
     struct buf subjects; /* the labels of the series with a subject, each with its zero byte */
     struct buf missing_tables; /* of audit.tables, as text */
-    struct buf geos_uses; /* the expressions that are unchecked since GEOS has changed, as text */
+    struct rules_watch *rules;
     struct fiber *fiber;
     struct gate fiber_gone;
 };
@@ -109,12 +108,6 @@ Sherd__V1__NodeHealth *verdict_report(struct node *n, struct arena *a)
                       "no table matches these names in audit.tables of node %" PRIu64 ": %.*s",
                       n->identity.node_id, (int)missing->len, (const char *)missing->data);
     }
-    const struct buf *uses = &n->verdict->geos_uses;
-    if (uses->len > 0) {
-        diagnosis_add(&l, CONDITION_GEOS_CHANGED,
-                      "the GEOS of node %" PRIu64 " has changed, so stored rows may not match %.*s",
-                      n->identity.node_id, (int)uses->len, (const char *)uses->data);
-    }
     publish_totals(CONDITION_OF_NODE, &l);
     Sherd__V1__NodeHealth *h = ARENA_NEW(a, Sherd__V1__NodeHealth);
     sherd__v1__node_health__init(h);
@@ -129,6 +122,7 @@ void verdict_add(struct node *n, struct arena *a, Sherd__V1__MetaStatusReply *r)
     struct diagnosis l = {.arena = a};
     records_judge(n, r, &l);
     rejoins_judge(n, r, &l);
+    rules_judge(n, &l);
     pair_judge(n, r, &l);
     clock_judge_cluster(n, &l);
     r->clock_log = pb_bytes(arena_copy(a, meta_clock_log(n->meta)));
@@ -182,27 +176,6 @@ static size_t look(struct fiber *f, struct node *n)
     return r->n_shards;
 }
 
-static void look_at_geos(struct fiber *f, const struct node *n, struct buf *io_uses)
-{
-    if (!n->is_up || n->router == NULL) {
-        return;
-    }
-    SCOPED_BUF(uses);
-    fiber_set_deadline(f, loop_clock_ns(n->loop) + ms_to_ns(LOOK_MS));
-    struct status *st = geos_change_survey(f, n->router, &uses);
-    fiber_set_deadline(f, 0);
-    if (st != NULL) {
-        LOGD("server", "could not record the change of GEOS yet: %s", st->message);
-        status_free(st);
-    }
-    if (uses.len > 0 && !slice_eq(buf_slice(&uses), buf_slice(io_uses))) {
-        LOGW("server", "GEOS has changed, so stored rows may not match %.*s; run sherd check --all",
-             (int)uses.len, (const char *)uses.data);
-    }
-    buf_clear(io_uses);
-    buf_put_slice(io_uses, buf_slice(&uses));
-}
-
 static void watch(struct fiber *f, void *arg)
 {
     struct node *n = arg;
@@ -210,7 +183,6 @@ static void watch(struct fiber *f, void *arg)
     size_t shard_count = 0;
     while (!status_consume(fiber_sleep(f, ms_to_ns(LOOK_MS + shard_count))) && !n->is_stopping) {
         audited_tables_check(n, &v->missing_tables);
-        look_at_geos(f, n, &v->geos_uses);
         shard_count = look(f, n);
         shared_keys_read_file(f, &v->keys, n);
         shared_keys_check_storage(f, &v->keys, n);
@@ -228,6 +200,7 @@ void verdict_start(struct fiber *f, struct node *n)
     shared_keys_take_password(&v->keys, n, n->config->password);
     shared_keys_read_file(f, &v->keys, n);
     publish_cluster(v, &(struct diagnosis){0});
+    v->rules = rules_watch_start(n);
     v->fiber = fiber_spawn(n->loop, FIBER_STACK_SMALL, watch, n);
 }
 
@@ -235,6 +208,14 @@ void verdict_take_password(struct node *n, const struct config *fresh)
 {
     if (n->verdict != NULL) {
         shared_keys_take_password(&n->verdict->keys, n, fresh->password);
+    }
+}
+
+void verdict_leave_router(struct fiber *f, struct node *n)
+{
+    if (n->verdict != NULL) {
+        rules_watch_stop(f, n->verdict->rules);
+        n->verdict->rules = NULL;
     }
 }
 
@@ -254,7 +235,6 @@ void verdict_stop(struct fiber *f, struct node *n)
     }
     mem_free(v->self_check);
     buf_deinit(&v->missing_tables);
-    buf_deinit(&v->geos_uses);
     buf_deinit(&v->subjects);
     mem_free(v);
 }

@@ -7,6 +7,8 @@
 /* Before the first heartbeat. */
 void verdict_start(struct fiber *f, struct node *n);
 /* After the last heartbeat and the last status. It does nothing without a start. */
+/* Before the router stops, and before verdict_stop(). */
+void verdict_leave_router(struct fiber *f, struct node *n);
 void verdict_stop(struct fiber *f, struct node *n);
 /* SIGHUP has read the configuration again. */
 void verdict_take_password(struct node *n, const struct config *fresh);

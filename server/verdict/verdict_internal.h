@@ -28,6 +28,15 @@ void rejoins_judge(const struct node *n, const Sherd__V1__MetaStatusReply *r, st
 /* Lists the archives in the status, and adds the findings that need this node's copy of the metadata. */
 void records_judge(struct node *n, Sherd__V1__MetaStatusReply *r, struct diagnosis *l);
 
+/* ---- rules.c ---- */
+
+#define LIBRARIES_KEY "libraries" /* the shared key with the versions of ICU, the stemmer and PROJ */
+
+struct rules_watch; /* It starts the switch and the rebuilds of router/rules.h. */
+struct rules_watch *rules_watch_start(struct node *n);
+void rules_watch_stop(struct fiber *f, struct rules_watch *w);
+void rules_judge(const struct node *n, struct diagnosis *l);
+
 /* ---- self_check.c ---- */
 
 struct self_check; /* The recent values of some metrics. mem_free() frees it. */

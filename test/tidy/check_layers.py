@@ -15,7 +15,7 @@ import tempfile
 
 # From the bottom to the top. "top" creates the router and connects its layers.
 LAYERS = ["txn", "jobs", "bulk", "catalog", "schema", "analyze", "upstream", "print", "stats", "plan", "exec", "ddl", "migrations",
-          "session", "stream", "decoding", "large", "cron", "subscription", "check", "archive", "standby", "diff", "observe",
+          "session", "stream", "decoding", "large", "cron", "subscription", "check", "rebuild", "archive", "standby", "diff", "observe",
           "plpgsql", "pg_catalog", "login", "frontend", "console", "top"]
 # The layers of the files that are in no layer's folder. router.h only declares; the symbols show who calls what.
 OUTSIDE = {
@@ -31,7 +31,7 @@ OUTSIDE = {
     "include/router/refusal.h": "frontend", "include/router/login_trial.h": "frontend", "include/router/migration.h": "catalog",
     "include/router/grpc_serving.h": "frontend", "include/router/suspects.h": "jobs",
     "include/router/answer.h": "session", "include/router/tokens.h": "login",
-    "include/router/forward.h": "session", "include/router/crossings.h": "txn", "include/router/geos_change.h": "check",
+    "include/router/forward.h": "session", "include/router/crossings.h": "txn", "include/router/rules.h": "ddl",
     "include/router/old_definitions.h": "migrations",
     "include/router/long_running.h": "session", "router.c": "top", "router_hooks.c": "top", "router_hooks.h": "top",
 }

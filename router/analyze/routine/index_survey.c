@@ -111,7 +111,7 @@ static const char *token_name(struct arena *a, struct slice token)
 
 /* An empty word stands before the first and after the last. A body that cannot be scanned cannot run
  * either, so it has no words. `a` is a scratch arena. */
-static const char **words_of(struct arena *a, const char *text, int *out_count)
+struct sql_words sql_words_of(struct arena *a, const char *text)
 {
     const struct slice *tokens = NULL;
     int n = 0;
@@ -126,8 +126,14 @@ static const char **words_of(struct arena *a, const char *text, int *out_count)
     for (int i = 0; i < n; i++) {
         words[i + 1] = token_name(a, tokens[i]);
     }
-    *out_count = n;
-    return words + 1;
+    return (struct sql_words){words + 1, tokens, n};
+}
+
+static const char **words_of(struct arena *a, const char *text, int *out_count)
+{
+    struct sql_words all = sql_words_of(a, text);
+    *out_count = all.count;
+    return all.words;
 }
 
 static bool is_word(const char *word, const char *wanted)
@@ -452,16 +458,38 @@ static bool has_reached_spatial_library(const struct survey *s)
     return has;
 }
 
-bool routine_uses_spatial_library(const struct plan_env *env, const Sherd__V1__TableDesc *t,
-                                  uint32_t routine_id)
+static struct survey survey_any_path(const struct plan_env *env, struct arena *a,
+                                     const Sherd__V1__TableDesc *t, uint32_t routine_id)
 {
-    SCOPED_ARENA(a);
     struct survey s = {.env = *env, .a = a, .table = t, .only_routine = routine_id};
     struct schema_list all = schemas_of(env->catalog, env->database_id, a);
     for (int i = 0; i < all.n; i++) {
         buf_put_u32(&s.path, all.v[i]->id);
     }
     survey_all(&s);
+    return s;
+}
+
+void routine_each_reached(const struct plan_env *env, const Sherd__V1__TableDesc *t,
+                          uint32_t routine_id, routine_visit visit, void *ctx)
+{
+    SCOPED_ARENA(a);
+    struct survey s = survey_any_path(env, a, t, routine_id);
+    for (size_t at = 0; at < s.found.len; at += sizeof(uint32_t)) {
+        const Sherd__V1__RoutineDesc *d =
+            catalog_routine_by_id(env->catalog, get_u32(s.found.data + at));
+        if (d != NULL) {
+            visit(ctx, d);
+        }
+    }
+    survey_deinit(&s);
+}
+
+bool routine_uses_spatial_library(const struct plan_env *env, const Sherd__V1__TableDesc *t,
+                                  uint32_t routine_id)
+{
+    SCOPED_ARENA(a);
+    struct survey s = survey_any_path(env, a, t, routine_id);
     bool uses = has_reached_spatial_library(&s);
     survey_deinit(&s);
     return uses;

@@ -13,6 +13,19 @@ bool routines_may_compare_otherwise(const struct plan_env *env, const Sherd__V1_
 bool text_has_implied_equality(const char *text);
 /* Whether a domain, or a field of a composite type, is declared with a collation. t may be NULL. */
 bool type_declares_collation(const struct catalog *c, const Sherd__V1__TypeDesc *t);
+/* The tokens of a text, and the name or operator that each stands for; "" for a literal. */
+struct sql_words {
+    const char **words;
+    const struct slice *tokens;
+    int count;
+};
+/* `a` is a scratch arena. */
+struct sql_words sql_words_of(struct arena *a, const char *text);
+
+/* Visits a routine that t calls, and all that it can reach under any search path. */
+typedef void (*routine_visit)(void *ctx, const Sherd__V1__RoutineDesc *d);
+void routine_each_reached(const struct plan_env *env, const Sherd__V1__TableDesc *t,
+                          uint32_t routine_id, routine_visit visit, void *ctx);
 /* Whether a routine that t calls can reach GEOS or PROJ, under any search path. */
 bool routine_uses_spatial_library(const struct plan_env *env, const Sherd__V1__TableDesc *t,
                                   uint32_t routine_id);

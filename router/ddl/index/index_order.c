@@ -2,7 +2,7 @@
  * Indexes in the order of a language.
  *
  * Such keys are ICU's, and may change with its version; each column of the index says which it was
- * made with (index_order_check()). Keys of PRIMARY KEY and UNIQUE constraints stay in the order of
+ * made with (index_keys_check()). Keys of PRIMARY KEY and UNIQUE constraints stay in the order of
  * their bytes, which finds equal values just as well: so no upgrade of ICU can hide a row, move it
  * to another bucket or break a constraint. Only under a nondeterministic collation, where bytes do
  * not find equal values, do these keys depend on ICU too.
@@ -40,8 +40,9 @@ static void note_call(struct expr **node, void *ctx)
     calls->spatial |= func_uses_spatial_library(f);
 }
 
-static struct status *index_calls(struct ddl *d, const Sherd__V1__TableDesc *t,
-                                  const Sherd__V1__IndexDesc *ix, struct index_calls *out)
+static struct status *index_calls(struct ddl *d, const struct plan_env *env,
+                                  const Sherd__V1__TableDesc *t, const Sherd__V1__IndexDesc *ix,
+                                  struct index_calls *out)
 {
     *out = (struct index_calls){0};
     for (size_t i = 0; i <= ix->n_columns; i++) {
@@ -50,7 +51,7 @@ static struct status *index_calls(struct ddl *d, const Sherd__V1__TableDesc *t,
         const char *sql = c == NULL ? ix->where_sql : c->is_virtual ? c->generated_sql : "";
         if (sql[0] != '\0') {
             struct expr *e;
-            TRY(inspect_table_expr(d->f, &d->x->env, t, sql, d->a, &e));
+            TRY(inspect_table_expr(d->f, env, t, sql, d->a, &e));
             expr_walk(&e, note_call, out);
         }
     }
@@ -96,8 +97,11 @@ struct status *index_set_order(struct ddl *d, const Sherd__V1__TableDesc *t,
                                Sherd__V1__IndexDesc *ix)
 {
     struct index_calls calls;
-    TRY(dropped_fields_refuse_keys(d, t));
-    TRY(index_calls(d, t, ix, &calls));
+    struct plan_env env = d->x != NULL ? d->x->env
+                                       : env_of_system(d->router, d->catalog, t->database_id,
+                                                       EXEMPT_SERVER_WORK);
+    TRY(d->x != NULL ? dropped_fields_refuse_keys(d, t) : NULL);
+    TRY(index_calls(d, &env, t, ix, &calls));
     for (size_t i = 0; i < ix->n_columns; i++) {
         Sherd__V1__IndexColumn *key = ix->columns[i];
         const Sherd__V1__ColumnDesc *c = t->columns[key->ordinal];
@@ -109,7 +113,7 @@ struct status *index_set_order(struct ddl *d, const Sherd__V1__TableDesc *t,
         TRY(is_nondeterministic ? check_nondeterministic(key) : NULL);
         if (!is_by_bytes || is_nondeterministic) {
             bool is_folded = c->type == TYPE_CITEXT;
-            TRY(collation_sorts_by(&d->x->env, d->a, is_folded ? TYPE_TEXT : c->type,
+            TRY(collation_sorts_by(&env, d->a, is_folded ? TYPE_TEXT : c->type,
                                    key->collation != 0 ? key->collation : c->collation, &locale));
             locale = is_folded && locale != NULL ? locale_name(locale) : locale;
         }

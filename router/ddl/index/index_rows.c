@@ -19,6 +19,7 @@
 #include "schema/read_only.h"
 
 #include "base/loop/parking.h"
+#include "catalog/rule_marks.h"
 
 struct index_rows {
     struct router *router;
@@ -109,7 +110,7 @@ struct status *index_rows_make(struct ddl *d, struct arena *a, const Sherd__V1__
     x->wheres = ARENA_ARRAY(a, const struct permitted *, t->n_indexes + 1);
     struct expr *e = NULL;
     for (size_t i = 0; i < t->n_columns; i++) {
-        if (index_has_expr(t, (uint32_t)i)) {
+        if (index_keeps_expr(t, (uint32_t)i)) {
             TRY(inspect_index_value(d->f, &env, t, (uint32_t)i, a, &e));
             key_drop_checks(d, t, t->columns[i]->generated_sql, &e);
             x->values[i] = expr_permit_lazily(&env, a, e);
@@ -118,7 +119,7 @@ struct status *index_rows_make(struct ddl *d, struct arena *a, const Sherd__V1__
     }
     for (size_t i = 0; i < t->n_indexes; i++) {
         const char *where = t->indexes[i]->where_sql;
-        if (where != NULL && where[0] != '\0') {
+        if (where != NULL && where[0] != '\0' && !index_is_abandoned(t->indexes[i])) {
             TRY(inspect_table_expr(d->f, &env, t, where, a, &e));
             key_drop_checks(d, t, where, &e);
             x->wheres[i] = expr_permit_lazily(&env, a, e);
@@ -176,7 +177,7 @@ struct status *index_rows_fill(const struct index_rows *x, struct arena *a, stru
 struct status *index_rows_has(const struct index_rows *x, struct arena *a,
                               const Sherd__V1__IndexDesc *ix, struct datum *row, bool *out)
 {
-    *out = true;
+    *out = !index_is_abandoned(ix);
     for (size_t i = 0; x->has_any && i < x->t->n_indexes; i++) {
         if (x->t->indexes[i]->index_id == ix->index_id && x->wheres[i] != NULL) {
             struct batch b = row_batch(x, a, row);

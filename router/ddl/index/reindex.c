@@ -12,9 +12,11 @@
  */
 #include "reindex.h"
 
+#include "analyze/rules/stale.h"
 #include "base/scoped.h"
 #include "catalog/collation.h"
 #include "catalog/partition.h"
+#include "catalog/rule_marks.h"
 #include "ddl/access/permit.h"
 #include "ddl/outlook.h"
 #include "ddl/partition/partition_progress.h"
@@ -27,7 +29,6 @@
 #include "vector_build.h"
 
 enum { CONFLICT_TRIES_MAX = 20 };
-#define NO_INDEX UINT32_MAX /* A swap with this oid only drops the copy. */
 
 /* Each step brings a new catalog, so what is left to do is kept by ids. */
 struct reindex_target {
@@ -48,12 +49,12 @@ static Sherd__V1__IndexDesc *index_by_oid(const Sherd__V1__TableDesc *t, uint32_
 static bool is_to_rebuild(const Sherd__V1__TableDesc *t, const Sherd__V1__IndexDesc *ix,
                           uint32_t index_oid)
 {
-    if (ix->primary || ix->state != SHERD__V1__INDEX_STATE__INDEX_PUBLIC ||
+    if (ix->primary || ix->state != SHERD__V1__INDEX_STATE__INDEX_PUBLIC || ix->replaces_oid != 0 ||
         (index_oid != 0 && ix->oid != index_oid)) {
         return false;
     }
     /* The index of a partitioned table has no entries, but it records the collation's version. */
-    return !table_is_partitioned(t) || status_consume(index_order_check(ix));
+    return !table_is_partitioned(t) || status_consume(index_keys_check(ix));
 }
 
 static void tell_done(struct ddl *d, const char *name, struct reindex_options options)
@@ -150,28 +151,38 @@ static struct status *rebuild_locked(struct ddl *d, const Sherd__V1__TableDesc *
 
 /* The copy has the same entries as the index, but is no constraint and belongs to no parent. */
 struct status *reindex_build_copy(struct ddl *d, const Sherd__V1__TableDesc *t, uint32_t index_oid,
-                                  uint32_t copy_oid)
+                                  uint32_t copy_oid, enum reindex_copy form)
 {
     Sherd__V1__TableDesc *next, *spare;
     TRY(copy_table(d, t, &next));
     TRY(copy_table(d, t, &spare));
     Sherd__V1__IndexDesc *copy = add_index(d, next);
     *copy = *index_by_oid(spare, index_oid);
-    if (d->x != NULL) {
+    bool is_training = d->x == NULL && !index_is_abandoned(copy);
+    if (!is_training) {
         TRY(index_renew_rules(d, next, copy));
+        ruled_record(d->catalog, d->a, next, ruled_index(copy));
+    }
+    if (d->x != NULL) {
         copy->name = choose_name(d, t->schema_id, copy->name, NULL, "ccnew");
         copy->replaces_oid = 0;
     } else {
-        copy->name = arena_printf(d->a, "sherd_training_%u", copy_oid);
+        copy->name = arena_printf(d->a, "sherd_%s_%u", is_training ? "training" : "rebuild", copy_oid);
         copy->replaces_oid = index_oid;
     }
     copy->oid = copy_oid;
     index_renumber(d, next, copy);
     copy->state = SHERD__V1__INDEX_STATE__INDEX_DELETE_ONLY;
-    copy->deferral = SHERD__V1__DEFERRAL__DEFERRAL_NEVER;
-    copy->constraint = copy->primary_later = copy->without_overlaps = false;
+    copy->constraint = copy->primary_later = false;
     copy->is_clustered = copy->is_replica_identity = false;
-    copy->exclude_method = arena_strdup(d->a, "");
+    if (form == REINDEX_COPY) {
+        copy->deferral = SHERD__V1__DEFERRAL__DEFERRAL_NEVER;
+        copy->without_overlaps = false;
+        copy->exclude_method = arena_strdup(d->a, "");
+    } else if (copy->unique) {
+        copy->unique = false;
+        copy->deferral = SHERD__V1__DEFERRAL__DEFERRAL_IMMEDIATE;
+    }
     copy->parent_oid = 0;
     copy->usable_from = 0;
     return index_create_online(d, next, copy);
@@ -188,6 +199,9 @@ static struct status *take_over_copy(struct ddl *d, struct reindex_target target
     TRY(copy_table(d, t, &next));
     Sherd__V1__IndexDesc *ix = index_by_oid(next, target.index_oid);
     const Sherd__V1__IndexDesc *copy = index_by_oid(next, copy_oid);
+    if (ix != NULL && copy->replaces_oid != 0 && index_is_abandoned(copy)) {
+        return status_new(CONFLICT, "the rules of the index have changed meanwhile");
+    }
     uint32_t unused_id = ix != NULL ? ix->index_id : copy->index_id;
     if (ix != NULL) {
         ix->index_id = copy->index_id;
@@ -197,6 +211,8 @@ static struct status *take_over_copy(struct ddl *d, struct reindex_target target
         ix->icu_major = copy->icu_major;
         ix->stemmer = copy->stemmer;
         ix->spatial_libraries = copy->spatial_libraries;
+        ix->n_rules = copy->n_rules;
+        ix->rules = copy->rules;
         ix->is_covering = copy->is_covering;
         ix->is_colocated = copy->is_colocated;
         ix->vector_tree = copy->vector_tree;
@@ -255,14 +271,14 @@ static struct status *build_and_swap(struct ddl *d, struct reindex_target target
             return NULL;
         }
         TRY(await_turn_beside_writers(d, t, TABLE_SHARE_UPDATE_EXCLUSIVE));
-        TRY(reindex_build_copy(d, t, target.index_oid, copy_oid));
+        TRY(reindex_build_copy(d, t, target.index_oid, copy_oid, REINDEX_COPY));
     }
     TRY(await_quiet_moment(d, target.table_id));
     uint64_t patience_ms = schema_patience(d->schema);
     struct status *st = permit_again(d);
     st = st != NULL ? st : swap(d->f, d->router, d->permit, target, copy_oid, patience_ms);
     if (status_is(st, STATUS_DENIED)) { /* The role can no longer drop the copy itself. */
-        struct status *left = reindex_swap(d->f, d->router, t->id, NO_INDEX, copy_oid, patience_ms);
+        struct status *left = reindex_swap(d->f, d->router, t->id, REINDEX_NO_INDEX, copy_oid, patience_ms);
         if (left != NULL) {
             status_free(st);
             return left;
@@ -316,6 +332,12 @@ static struct status *rebuild(struct ddl *d, const Sherd__V1__TableDesc *t, uint
     }
     if (index_oid == t->indexes[0]->oid) {
         return rebuild_primary(d, t, options);
+    }
+    /* A copy is not checked against a deferrable or exclusion constraint, which new rules may violate. */
+    for (size_t i = 1; i < t->n_indexes; i++) {
+        const Sherd__V1__IndexDesc *ix = t->indexes[i];
+        options.is_online &= !is_to_rebuild(t, ix, index_oid) || !index_is_constraining(ix) ||
+                             ix->unique || !ruled_is_stale(d->f, &d->x->env, t, ruled_index(ix));
     }
     /* The swap would wait for the statement's own transaction if that had used the table. */
     return options.is_online && d->x->is_last ? rebuild_online(d, t, index_oid, options)

@@ -9,6 +9,7 @@
 
 #include "base/log.h"
 #include "base/order.h"
+#include "ddl/rules/marking.h"
 #include "txn/exempt_reads.h"
 
 enum {
@@ -106,7 +107,7 @@ static struct status *build_copy_of(struct ddl *d, const Sherd__V1__TableDesc *t
         return table_is_busy();
     }
     LOGI("ddl", "training the vector index \"%s\" of table \"%s\"", ix->name, t->name);
-    return reindex_build_copy(d, t, ix->oid, copy_oid);
+    return reindex_build_copy(d, t, ix->oid, copy_oid, REINDEX_COPY);
 }
 
 /* Takes one step if any is due: it builds a copy, or puts a finished one in place. */
@@ -115,7 +116,7 @@ static struct status *tune_table(struct fiber *f, struct router *r, uint32_t tab
 {
     SCOPED_CHANGE(d, f, r);
     const Sherd__V1__TableDesc *t = catalog_table_by_id(d.catalog, table_id);
-    if (t == NULL || t->changing_job != 0 || t->moving_to != 0) {
+    if (t == NULL || t->changing_job != 0 || t->moving_to != 0 || marking_has_begun(t)) {
         return t == NULL ? NULL : table_is_busy();
     }
     for (size_t i = 1; i < t->n_indexes; i++) {

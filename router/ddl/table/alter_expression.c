@@ -7,6 +7,7 @@
 #include "alter.h"
 #include "retype_dependents.h"
 
+#include "analyze/rules/stale.h"
 #include "analyze/uses.h"
 #include "ddl/literals.h"
 #include "ddl/partition/inherit.h"
@@ -45,6 +46,10 @@ static struct status *recompute(struct ddl *d, const Sherd__V1__TableDesc *old, 
     c->has_missing = false;
     TRY(literals_fix(d, t, c->type, &c->generated_sql));
     TRY(column_generated_expr(d, t, c, &value.value));
+    struct ruled ruled;
+    if (ruled_find(t, RULED_COLUMN, c->ordinal, &ruled)) {
+        ruled_record(d->catalog, d->a, t, ruled);
+    }
     TRY(find_constraints(d, old, c->ordinal, out_users));
     TRY(ddl_events_rewrite(d, old->id, REWRITE_DEFAULT));
     return rewrite_table(d, old, t, &value, 1);

@@ -4,6 +4,7 @@
 #include "alter.h"
 
 #include "analyze/analyze.h"
+#include "analyze/rules/stale.h"
 #include "catalog/mentions.h"
 #include "catalog/names.h"
 #include "catalog/triggers.h"
@@ -301,7 +302,8 @@ struct status *checks_prove(struct ddl *d, const Sherd__V1__TableDesc *t, const 
     int n = 0;
     for (size_t i = 0; i < t->n_constraints; i++) {
         const Sherd__V1__ConstraintDesc *k = t->constraints[i];
-        if (k->ref_table_id == 0 && k->validated) {
+        if (k->ref_table_id == 0 && k->validated &&
+            !ruled_is_stale(d->f, &d->x->env, t, ruled_check(k))) {
             TRY(inspect_table_expr(d->f, &d->x->env, t, k->check_sql, d->a, &known[n]));
             n += is_never_null(t, known[n]);
         }

@@ -153,6 +153,7 @@ static struct status *copy_from(struct analyzer *z, const PgQuery__CopyStmt *s,
     ct->write.dml = &ct->dml;
     TRY(table_write_make(z->f, z->env, z->a, t, NULL, &ct->write.t));
     TRY(write_check_cleared_keys(z->env, &ct->write.t));
+    TRY(write_check_rules(z->f, z->env, &ct->dml, &ct->write.t));
     TRY(plan_triggers(z->f, z->env, z->a, &ct->write));
     ct->row = ARENA_ARRAY(z->a, struct expr *, t->n_columns + 1);
     for (size_t i = 0; i < t->n_columns; i++) {

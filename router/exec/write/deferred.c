@@ -10,6 +10,7 @@
 #include "base/check.h"
 #include "base/scoped.h"
 #include "catalog/partition.h"
+#include "catalog/rule_marks.h"
 #include "deferred_detach.h"
 #include "exclusion.h"
 #include "row_trail.h"
@@ -397,7 +398,8 @@ static struct status *judge_foreign(struct judge *j, struct arena *a,
 }
 
 static struct status *count_keys(struct judge *j, struct arena *a, const struct batch *b,
-                                 const struct fragment *fr, struct key_set *seen)
+                                 const struct fragment *fr, const struct datum *only,
+                                 struct key_set *seen)
 {
     const Sherd__V1__TableDesc *t = j->child.table;
     for (int i = 0; i < b->nrows; i++) {
@@ -406,7 +408,9 @@ static struct status *count_keys(struct judge *j, struct arena *a, const struct 
             row[fr->columns[c]] = b->cols[c][i];
         }
         for (size_t k = 0; k < j->index->n_columns; k++) {
-            values[k] = row[j->index->columns[k]->ordinal];
+            struct datum *value = &row[j->index->columns[k]->ordinal];
+            *value = only != NULL ? only[k] : *value;
+            values[k] = *value;
         }
         struct buf key = {0};
         struct status *st = index_prefix_key(t, j->index, (int)j->index->n_columns, values, &key);
@@ -414,7 +418,7 @@ static struct status *count_keys(struct judge *j, struct arena *a, const struct 
         buf_deinit(&key);
         TRY(st);
         if (!is_first) {
-            return unique_violation(j->r.x->env.io, t, j->index, row);
+            return unique_violation(j->r.x->env.io, t, index_original(t, j->index), row);
         }
     }
     return NULL;
@@ -457,6 +461,10 @@ static struct status *judge_unique(struct judge *j, struct arena *a,
 {
     const Sherd__V1__TableDesc *t = j->child.table;
     const Sherd__V1__IndexDesc *ix = j->index;
+    bool is_guard = ix->replaces_oid != 0; /* It may have expressions, which rows do not store. */
+    for (; is_guard && n > 1; n--) {
+        TRY(judge_unique(j, a, c + n - 1, 1));
+    }
     TRY(lock_values(j, a, c, n, true));
     struct fragment fr = {.table_id = t->id,
                           .index_id = ix->index_id,
@@ -498,7 +506,7 @@ static struct status *judge_unique(struct judge *j, struct arena *a,
     do {
         st = op_next(j->r.f, op, &b);
         if (st == NULL && b != NULL) {
-            st = count_keys(j, a, b, &fr, &seen);
+            st = count_keys(j, a, b, &fr, is_guard ? c[0]->values : NULL, &seen);
         }
     } while (st == NULL && b != NULL);
     op_close(op);

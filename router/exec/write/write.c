@@ -14,6 +14,7 @@
 #include "base/turn.h"
 #include "catalog/covering.h"
 #include "catalog/publication.h"
+#include "catalog/rule_marks.h"
 #include "catalog/vector_index.h"
 #include "exclusion.h"
 #include "foreign.h"
@@ -677,6 +678,10 @@ struct status *concurrent_update(void)
 bool is_arbiter(const struct run *r, const struct dml *d, const Sherd__V1__TableDesc *t,
                 const Sherd__V1__IndexDesc *ix)
 {
+    if (index_is_abandoned(ix)) {
+        return false;
+    }
+    ix = index_original(t, ix);
     for (int i = 0; i < d->narbiters; i++) {
         if (d->arbiters[i] == ix ||
             (t != d->table && partition_index(run_catalog(r), t, d->arbiters[i]->oid) == ix)) {

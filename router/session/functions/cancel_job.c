@@ -37,6 +37,7 @@ static const struct known_kind known_kinds[] = {
     {"row_ttl", true, "To stop its next runs, use ALTER TABLE ... SET (ttl_pause = true)."},
     {"schema", true, WAIT_HINT},
     {"split", false, SHARDS_HINT},
+    {"rebuild", false, "Drop the stale index or constraint instead."},
     {"standby", false, "It ends with \"sherd standby promote\"."},
     {"subscription", false, "Use ALTER SUBSCRIPTION ... DISABLE."},
     {"vector_training", true,

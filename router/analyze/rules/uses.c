@@ -1,0 +1,354 @@
+/* See uses.h. */
+#include "uses.h"
+
+#include "analyze/routine/index_code.h"
+#include "analyze/routine/key_rules.h"
+#include "base/scoped.h"
+#include "catalog/collation.h"
+#include "catalog/definition.h"
+#include "metadata/rule_set.h"
+#include "sql/calls.h"
+#include "sql/datetime.h"
+#include "sql/exact_math.h"
+#include "sql/search.h"
+#include "sql/spatial/index.h"
+#include "sql/zones.h"
+
+#include <strings.h>
+
+struct search {
+    struct plan_env env; /* for the catalog and the database */
+    const struct zone_set *zones;
+    struct arena *a;
+    const Sherd__V1__TableDesc *table;
+    struct rule_uses found;
+};
+
+static bool is_at(const struct sql_words *w, int at, const char *word)
+{
+    return at >= 0 && at < w->count && strcmp(w->words[at], word) == 0;
+}
+
+static bool has_word(const struct sql_words *w, const char *word)
+{
+    bool has = false;
+    for (int i = 0; !has && i < w->count; i++) {
+        has = is_at(w, i, word);
+    }
+    return has;
+}
+
+/* ---- time zones ---- */
+
+static bool has_never_changed(const char *zone)
+{
+    const char *bare = strncasecmp(zone, "Etc/", strlen("Etc/")) == 0 ? strchr(zone, '/') + 1 : zone;
+    return strcasecmp(bare, "UTC") == 0 || strcasecmp(bare, "GMT") == 0;
+}
+
+static void use_zone(struct search *s, const char *name)
+{
+    struct named_zone named;
+    if (has_never_changed(name)) {
+        return;
+    }
+    if (status_consume(datetime_zone(s->zones, slice_str(name), &named))) {
+        s->found.rules |= RULE_BIT(RULE_ZONES);
+        return;
+    }
+    bool is_needed = zone_digest(&named.zone) != 0;
+    for (int i = 0; i < s->found.zones.n; i++) {
+        is_needed &= strcasecmp(s->found.zones.v[i], name) != 0;
+    }
+    if (is_needed && status_consume(ARENA_ROOM(s->a, &s->found.zones))) {
+        s->found.rules |= RULE_BIT(RULE_ZONES);
+    } else if (is_needed) {
+        s->found.zones.v[s->found.zones.n++] = arena_strdup(s->a, name);
+    }
+}
+
+/* The operand begins at `at`. If `is_argument`, it goes on to the next comma or parenthesis. */
+static void use_zone_operand(struct search *s, const struct sql_words *w, int at, bool is_argument)
+{
+    int end = at + 1;
+    while (is_at(w, end, "::") || is_at(w, end, ".")) {
+        end += 2;
+    }
+    bool is_whole = !is_argument || is_at(w, end, ",") || is_at(w, end, ")");
+    bool is_literal = at < w->count && w->tokens[at].data[0] == '\'' && w->tokens[at].len >= 2;
+    if (is_whole && is_literal && (end == at + 1 || is_at(w, end - 1, "text"))) {
+        use_zone(s, arena_strndup(s->a, w->tokens[at].data + 1, w->tokens[at].len - 2));
+    } else if (!is_whole || !is_literal || !is_at(w, end - 1, "interval")) {
+        s->found.rules |= RULE_BIT(RULE_ZONES);
+    }
+}
+
+/* The call's parenthesis is at `open`. Sets *out_start to the first word of argument `wanted`. */
+static int count_arguments(const struct sql_words *w, int open, int wanted, int *out_start)
+{
+    int count = 1;
+    *out_start = open + 1;
+    for (int i = open + 1, depth = 1; depth > 0 && i < w->count; i++) {
+        depth += (is_at(w, i, "(") || is_at(w, i, "[")) - (is_at(w, i, ")") || is_at(w, i, "]"));
+        if (depth == 1 && is_at(w, i, ",") && count++ == wanted) {
+            *out_start = i + 1;
+        }
+    }
+    return count;
+}
+
+static void use_zone_argument(struct search *s, const struct sql_words *w, int open,
+                              const struct func_def *f)
+{
+    int argument = func_zone_argument(f), start = 0;
+    if (argument == ZONE_ARGUMENT_NONE) {
+        return;
+    }
+    int count = count_arguments(w, open, argument, &start);
+    if (count > f->nargs || count < f->nargs - f->ndefaults) {
+        return;
+    }
+    if (argument == ZONE_ARGUMENT_ANY) {
+        s->found.rules |= RULE_BIT(RULE_ZONES);
+    } else if (argument < count) {
+        use_zone_operand(s, w, start, true);
+    }
+}
+
+static void use_zone_setting(struct search *s, char *const *settings, size_t count)
+{
+    for (size_t i = 0; i < count; i++) {
+        if (strncasecmp(settings[i], "TimeZone=", strlen("TimeZone=")) == 0) {
+            use_zone(s, settings[i] + strlen("TimeZone="));
+        }
+    }
+}
+
+/* ---- functions and operators ---- */
+
+static unsigned rules_of_function(const struct func_def *f)
+{
+    return (func_uses_stemmer(f) ? RULE_BIT(RULE_STEMMER) : 0) |
+           (func_uses_math(f) ? RULE_BIT(RULE_MATH) : 0) |
+           (func_uses_geos(f) ? RULE_BIT(RULE_GEOS) : 0) |
+           (func_uses_proj(f) ? RULE_BIT(RULE_PROJ) : 0);
+}
+
+/* Whether a value of the type can occur in the text. Any number can become a float8. */
+static bool is_at_hand(const struct search *s, const struct sql_words *w, type_oid type)
+{
+    const struct type_info *info = type_is_user(type) ? NULL : type_find(type);
+    bool is = type == TYPE_FLOAT8 || info == NULL || has_word(w, info->name);
+    for (size_t i = 0; !is && i < s->table->n_columns; i++) {
+        is = s->table->columns[i]->type == type;
+    }
+    for (int i = 0; !is && i < w->count; i++) {
+        const struct func_def *f =
+            is_at(w, i + 1, "(") ? func_overload(slice_str(w->words[i]), NULL) : NULL;
+        is = f != NULL && f->result == type;
+    }
+    return is;
+}
+
+static void use_operator(struct search *s, const struct sql_words *w, const char *symbol)
+{
+    for (size_t i = 0, count = func_count(); i < count; i++) {
+        const struct func_def *f = func_at(i);
+        unsigned rules = f->op != NULL && strcmp(f->op, symbol) == 0 ? rules_of_function(f) : 0;
+        if (rules != 0 &&
+            (is_at_hand(s, w, f->args[0]) || is_at_hand(s, w, f->args[f->nargs - 1]))) {
+            s->found.rules |= rules;
+        }
+    }
+}
+
+/* ---- collations ---- */
+
+static void use_collation(struct search *s, uint32_t oid)
+{
+    struct collation c = {0};
+    if (oid == COLLATION_C || oid == COLLATION_POSIX) {
+        return;
+    }
+    if (s->env.catalog != NULL) {
+        c = collation_get(&s->env, s->a, oid);
+    }
+    if (c.name == NULL || collation_order(s->a, c) != NULL || collation_case(s->a, c) != NULL) {
+        s->found.rules |= RULE_BIT(RULE_ICU);
+    }
+}
+
+static void use_collation_of(struct search *s, const Sherd__V1__ColumnDesc *c)
+{
+    const struct catalog *catalog = s->env.catalog;
+    if (c->collation != 0 || type_collation(c->type) != 0) {
+        use_collation(s, c->collation != 0 ? c->collation : type_collation(c->type));
+    }
+    if (type_is_user(c->type) &&
+        (catalog == NULL ||
+         type_declares_collation(catalog, catalog_type_by_id(catalog, type_user_id(c->type))))) {
+        s->found.rules |= RULE_BIT(RULE_ICU);
+    }
+}
+
+/* ---- texts ---- */
+
+static void use_words(struct search *s, const char *text, bool is_body)
+{
+    SCOPED_ARENA(a);
+    struct sql_words all = sql_words_of(a, text), *w = &all;
+    for (int i = 0; i < w->count; i++) {
+        const char *word = w->words[i];
+        struct slice name = slice_str(word);
+        bool is_call = is_at(w, i + 1, "(");
+        const struct func_def *f = is_call || is_at(w, i - 1, "::") ? func_overload(name, NULL) : NULL;
+        for (; f != NULL; f = func_overload(name, f)) {
+            s->found.rules |= rules_of_function(f);
+            if (is_call) {
+                use_zone_argument(s, w, i + 1, f);
+            }
+        }
+        if (word[0] != '\0' && strchr("+-*/<>=~!@#%^&|?", word[0]) != NULL) {
+            use_operator(s, w, word);
+        }
+        bool is_zone = is_at(w, i, "zone") && is_at(w, i - 1, "time");
+        if (is_zone && is_at(w, i - 2, "at")) {
+            use_zone_operand(s, w, i + 1, false);
+        }
+        /* A body may read such a value from a text that names any zone. */
+        if (is_body && (is_at(w, i, "timestamptz") || is_at(w, i, "timetz") ||
+                        (is_zone && is_at(w, i - 2, "with")))) {
+            s->found.rules |= RULE_BIT(RULE_ZONES);
+        }
+        if (is_at(w, i, "collate") && !is_at(w, i + 1, "C") && !is_at(w, i + 1, "#950")) {
+            s->found.rules |= RULE_BIT(RULE_ICU);
+        }
+    }
+    for (size_t i = 0; !is_body && i < s->table->n_columns; i++) {
+        const Sherd__V1__ColumnDesc *c = s->table->columns[i];
+        if (!c->dropped && !c->is_virtual && has_word(w, c->name)) {
+            use_collation_of(s, c);
+        }
+    }
+}
+
+static void use_routine(void *ctx, const Sherd__V1__RoutineDesc *d)
+{
+    struct search *s = ctx;
+    use_zone_setting(s, d->settings, d->n_settings);
+    use_words(s, d->body, true);
+    for (size_t i = 0; i < d->n_params; i++) {
+        use_words(s, d->params[i]->default_sql, true);
+    }
+    for (size_t i = 0; i < d->n_statements; i++) {
+        use_words(s, d->statements[i]->query_sql, true);
+    }
+}
+
+static void use_text(struct search *s, const char *sql)
+{
+    if (sql[0] == '\0') {
+        return;
+    }
+    s->found.has_text = true;
+    use_words(s, sql, false);
+    struct id_scanner scanner = {.sql = sql};
+    struct id_token token;
+    while (id_scanner_next(&scanner, &token)) {
+        if (token.class != OBJECT_ROUTINE) {
+            continue;
+        }
+        s->found.calls_routine = true;
+        if (s->env.catalog == NULL) {
+            s->found.rules = RULE_BIT(RULE_COUNT) - 1;
+        } else {
+            routine_each_reached(&s->env, s->table, token.oid, use_routine, s);
+        }
+    }
+}
+
+/* ---- objects ---- */
+
+static void use_domain(struct search *s, const Sherd__V1__ColumnDesc *c)
+{
+    const Sherd__V1__TypeDesc *domain = NULL;
+    for (type_oid oid = c->domain;
+         type_is_user(oid) && s->env.catalog != NULL &&
+         (domain = catalog_type_by_id(s->env.catalog, type_user_id(oid))) != NULL;
+         oid = domain->below) {
+        for (size_t i = 0; i < domain->n_checks; i++) {
+            use_text(s, domain->checks[i]->check_sql);
+            use_collation_of(s, c);
+        }
+    }
+}
+
+/* The order of an index's own keys is in its columns. */
+static void use_index(struct search *s, const Sherd__V1__IndexDesc *ix)
+{
+    use_text(s, ix->where_sql);
+    for (size_t i = 0; i < ix->n_columns; i++) {
+        const Sherd__V1__ColumnDesc *c = s->table->columns[ix->columns[i]->ordinal];
+        use_text(s, c->is_virtual ? c->generated_sql : "");
+    }
+}
+
+static void use_partition_column(struct search *s, const Sherd__V1__PartitionColumn *key)
+{
+    const struct catalog *catalog = s->env.catalog;
+    bool is_collated = key->locale[0] != '\0';
+    use_text(s, key->attnum == 0 ? key->sql : "");
+    for (size_t i = 0; key->attnum != 0 && i < s->table->n_columns; i++) {
+        const Sherd__V1__ColumnDesc *c = s->table->columns[i];
+        if (c->attnum == key->attnum && !c->is_virtual && type_is_user(c->collation)) {
+            is_collated |=
+                catalog == NULL || collation_equates_by(catalog, c->type, c->collation) != NULL;
+        }
+    }
+    s->found.rules |= is_collated ? RULE_BIT(RULE_ICU) : 0;
+}
+
+static struct search search_begin(const struct catalog *c, const struct zone_set *zones,
+                                  struct arena *a, const Sherd__V1__TableDesc *t)
+{
+    return (struct search){
+        .env = {.catalog = (struct catalog *)(uintptr_t)c, .database_id = t->database_id},
+        .zones = zones,
+        .a = a,
+        .table = t};
+}
+
+struct rule_uses rule_uses_of(const struct catalog *c, const struct zone_set *zones,
+                              struct arena *a, const Sherd__V1__TableDesc *t, struct ruled o)
+{
+    struct search s = search_begin(c, zones, a, t);
+    switch (o.kind) {
+    case RULED_COLUMN:
+        use_text(&s, o.column->generated_sql);
+        use_domain(&s, o.column);
+        return s.found;
+    case RULED_CHECK:
+        use_text(&s, o.check->check_sql);
+        return s.found;
+    case RULED_INDEX:
+        use_index(&s, o.index);
+        break;
+    case RULED_PARTITION_KEY:
+        for (size_t i = 0; i < t->partition_key->n_columns; i++) {
+            use_partition_column(&s, t->partition_key->columns[i]);
+        }
+        break;
+    }
+    if (s.found.calls_routine && t->index_code != NULL) { /* The calls of keys are sealed. */
+        use_zone_setting(&s, t->index_code->settings, t->index_code->n_settings);
+    }
+    return s.found;
+}
+
+bool routine_uses_rules(const struct catalog *c, const Sherd__V1__TableDesc *t, uint32_t routine_id)
+{
+    SCOPED_ARENA(a);
+    struct search s = search_begin(c, catalog_zones(c), a, t);
+    routine_each_reached(&s.env, t, routine_id, use_routine, &s);
+    return s.found.rules != 0 || s.found.zones.n > 0;
+}

@@ -1,0 +1,17 @@
+/* The steps of the job that read or write rows. They run as SQL in a session of the server. */
+#ifndef ROUTER_REBUILD_ROWS_H
+#define ROUTER_REBUILD_ROWS_H
+
+#include "catalog/rule_marks.h"
+#include "ddl/ddl.h"
+
+/* Computes a generated column again where its value differs. It passes over the rows that refuse the new value. */
+struct status *rebuild_column(struct ddl *d, const Sherd__V1__TableDesc *t,
+                              const Sherd__V1__ColumnDesc *c, bool *out_has_failed) STATUS_MUST_CHECK;
+/* Whether sherd_check() finds rows that violate the object. An index needs a complete copy for that. */
+struct status *rebuild_verify(struct ddl *d, const Sherd__V1__TableDesc *t, struct ruled o,
+                              bool *out_is_violated) STATUS_MUST_CHECK;
+/* Writes all rows under new keys, with the table locked. */
+struct status *rebuild_primary_key(struct ddl *d, const Sherd__V1__TableDesc *t) STATUS_MUST_CHECK;
+
+#endif
