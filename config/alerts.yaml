@@ -410,8 +410,13 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Nodes that have rejected a changed configuration: {{ $labels.instance }}. The node's error.log gives the reason. Correct the file, and send SIGHUP again. Until then, the old access rules apply, and a restart may fail. See docs/reference/monitoring.md#logs."
-      - alert: SherdGeosChanged
-        expr: max without (name) (sherd_condition{name="GeosChanged"}) > 0
+      - alert: SherdRebuildPending
+        expr: max by (job) (sherd_condition{name="RebuildPending"}) > 0
         labels: {severity: warning}
         annotations:
-          summary: "Nodes whose GEOS may disagree with stored rows: {{ $labels.instance }}. Run sherd check --all on the primary site, correct the rows that it lists, and run it again. See docs/reference/sql/spatial.md#the-version-of-geos."
+          summary: "Objects that are being rebuilt under new rules: {{ $value }}. This ends by itself. Until then queries do not use them, and writes to a unique key may wait. See docs/operating/rules.md."
+      - alert: SherdRebuildBlocked
+        expr: max by (job) (sherd_condition{name="RebuildBlocked"}) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "Objects that cannot be rebuilt under new rules: {{ $value }}. Correct or delete the rows that the query lists. The rebuild then ends by itself. See docs/operating/rules.md#rows-that-are-in-the-way."

@@ -109,7 +109,8 @@ bool index_reads_column(const Sherd__V1__TableDesc *t, const Sherd__V1__IndexDes
 {
     const char *name = t->columns[ordinal]->name;
     bool is_quoted_oddly = strchr(name, '"') != NULL;
-    bool reads = ix->where_sql[0] != '\0' && (is_quoted_oddly || strstr(ix->where_sql, name) != NULL);
+    bool reads =
+        ix->where_sql[0] != '\0' && (is_quoted_oddly || strstr(ix->where_sql, name) != NULL);
     for (size_t i = 0; i < ix->n_columns; i++) {
         const Sherd__V1__ColumnDesc *c = t->columns[ix->columns[i]->ordinal];
         reads |= c->ordinal == ordinal ||
@@ -122,7 +123,8 @@ bool index_keeps_expr(const Sherd__V1__TableDesc *t, uint32_t ordinal)
 {
     for (size_t i = 0; t->columns[ordinal]->is_virtual && i < t->n_indexes; i++) {
         for (size_t k = 0; k < t->indexes[i]->n_columns; k++) {
-            if (t->indexes[i]->columns[k]->ordinal == ordinal && !index_is_abandoned(t->indexes[i])) {
+            if (t->indexes[i]->columns[k]->ordinal == ordinal &&
+                !index_is_abandoned(t->indexes[i])) {
                 return true;
             }
         }

@@ -38,7 +38,8 @@ struct ruled ruled_partition_key(const Sherd__V1__TableDesc *t);
 /* Gives the objects in the order of their kinds. *io_position begins at 0. */
 bool ruled_next(const Sherd__V1__TableDesc *t, size_t *io_position, struct ruled *out);
 /* t may be NULL. */
-bool ruled_find(const Sherd__V1__TableDesc *t, enum ruled_kind kind, uint32_t id, struct ruled *out);
+bool ruled_find(const Sherd__V1__TableDesc *t, enum ruled_kind kind, uint32_t id,
+                struct ruled *out);
 /* Such as: index "t_a_idx" of table "t" */
 const char *ruled_text(struct arena *a, const Sherd__V1__TableDesc *t, struct ruled o);
 

@@ -10,7 +10,6 @@
 #include "analyze/analyze.h"
 #include "analyze/rel_facts.h"
 #include "catalog/partition.h"
-#include "catalog/rule_marks.h"
 #include "controls.h"
 #include "index_use.h"
 #include "search.h"
@@ -303,8 +302,8 @@ static void consider(struct choice *c, const struct index_terms *x, struct acces
 static void consider_index(struct choice *c, const Sherd__V1__IndexDesc *ix)
 {
     const struct access_request *q = c->q;
-    /* Rows under keys that this node cannot compute can still be read, all of them and in no order. */
-    bool is_unordered = ix->primary && status_consume(index_keys_check(ix));
+    /* Rows under a stale primary key can still be read, all of them and in no order. */
+    bool is_unordered = ix->primary && index_is_stale(c->p, q->table->table, ix);
     struct index_terms x = terms_of(c->p, q, ix, is_unordered);
     struct access_path plain = path_of(q, &x, 0);
     if (is_unordered) {

@@ -40,17 +40,21 @@ struct step {
 
 typedef struct status *(*step_fn)(struct step *s);
 
+static struct marking_result result_of(const struct step *s, const char *problem, bool is_stale)
+{
+    return (struct marking_result){s->t->id, s->o.kind, s->o.id, s->zones_id, is_stale, problem};
+}
+
 static struct status *conclude(const struct step *s, const char *problem)
 {
     const char *known = ruled_problem(s->o);
     if (problem != NULL && known != NULL && strcmp(problem, known) == 0) {
         return NULL;
     }
-    TRY(marking_end(s->d->f, s->d->router,
-                    (struct marking_result){s->t->id, s->o.kind, s->o.id, s->zones_id, problem}));
+    TRY(marking_end(s->d->f, s->d->router, result_of(s, problem, problem != NULL)));
     if (problem != NULL) {
-        LOGW("rebuild", "%s cannot follow the new rules, because %s", ruled_text(s->d->a, s->t, s->o),
-             problem);
+        LOGW("rebuild", "%s cannot follow the new rules, because %s",
+             ruled_text(s->d->a, s->t, s->o), problem);
     }
     return NULL;
 }
@@ -69,8 +73,9 @@ static struct status *mend_column(struct step *s)
     if (!has_failed && s->o.column->domain != 0) {
         TRY(rebuild_verify(s->d, s->t, s->o, &has_failed));
     }
-    return conclude(s, has_failed ? "the values of some rows would violate a constraint, or cannot be computed"
-                                  : NULL);
+    return conclude(
+        s, has_failed ? "the values of some rows would violate a constraint, or cannot be computed"
+                      : NULL);
 }
 
 /* Its bounds were sorted by their bytes, and could overlap in the order of the collation. */
@@ -93,10 +98,12 @@ static struct status *verify_condition(struct step *s)
         return NULL;
     }
     if (!is_check && has_old_bounds(s)) {
-        return conclude(s, "its bounds ignore their collation, so its rows must be copied into a new table");
+        return conclude(
+            s, "its bounds ignore their collation, so its rows must be copied into a new table");
     }
     TRY(rebuild_verify(s->d, s->t, s->o, &is_violated));
-    const char *problem = is_check ? "some rows violate it" : "some rows lie in the wrong partition";
+    const char *problem =
+        is_check ? "some rows violate it" : "some rows lie in the wrong partition";
     return conclude(s, is_violated ? problem : NULL);
 }
 
@@ -113,7 +120,8 @@ static struct status *mend_primary_key(struct step *s)
         return NULL;
     }
     if (ruled_is_old_primary_key(s->d->catalog, s->t, s->o)) {
-        return conclude(s, "it ignores the collation of a field, so it must be dropped and added again");
+        return conclude(
+            s, "it ignores the collation of a field, so it must be dropped and added again");
     }
     if (table_is_partitioned(s->t)) { /* Its indexes have no entries. */
         return conclude(s, NULL);
@@ -123,7 +131,8 @@ static struct status *mend_primary_key(struct step *s)
         return st;
     }
     status_free(st);
-    return conclude(s, "some rows have equal keys, so the rows to keep must be copied into a new table");
+    return conclude(
+        s, "some rows have equal keys, so the rows to keep must be copied into a new table");
 }
 
 static struct status *swap(const struct step *s, uint32_t index_oid, uint32_t copy_oid)
@@ -191,11 +200,15 @@ static struct status *replace_index(struct step *s)
     if (copy == NULL) {
         return NULL;
     }
-    TRY(index_is_constraining(copy) && !copy->unique ? rebuild_verify(s->d, s->t, s->o, &is_violated)
-                                                     : NULL);
+    TRY(index_is_constraining(copy) && !copy->unique
+            ? rebuild_verify(s->d, s->t, s->o, &is_violated)
+            : NULL);
     if (is_violated) {
         return conclude(s, "some rows conflict with each other");
     }
+    TRY(ruled_problem(s->o) != NULL && copy->unique == s->o.index->unique
+            ? marking_end(s->d->f, s->d->router, result_of(s, NULL, true))
+            : NULL);
     return s->o.index->unique && !copy->unique ? build_copy(s, REINDEX_COPY)
                                                : swap(s, s->o.id, copy->oid);
 }
@@ -205,8 +218,8 @@ static struct status *replace_index(struct step *s)
 static bool may_pass(const struct status *st)
 {
     return error_is_transient(st) || status_is(st, STATUS_CANCELLED) ||
-           strcmp(st->sqlstate, "55P03") == 0 || strcmp(st->sqlstate, "57014") == 0 ||
-           rules_error_passes(st);
+           status_is(st, STATUS_UNKNOWN_OUTCOME) || strcmp(st->sqlstate, "55P03") == 0 ||
+           strcmp(st->sqlstate, "57014") == 0 || rules_error_passes(st);
 }
 
 /* An error's message may quote a row, so only the log gets it. */
@@ -228,7 +241,8 @@ static struct status *take_step(struct pass *p, step_fn fn, struct ruled wanted)
     }
     LOG_AT("rebuild", ruled_problem(s.o) != NULL ? LOG_DEBUG : LOG_WARN, "could not rebuild %s: %s",
            ruled_text(d.a, s.t, s.o), st->message);
-    const char *problem = arena_printf(d.a, "the work fails with SQLSTATE %s, as the log shows", st->sqlstate);
+    const char *problem =
+        arena_printf(d.a, "the work fails with SQLSTATE %s, as the log shows", st->sqlstate);
     status_free(st);
     p->has_failure = true;
     return conclude(&s, problem);

@@ -1,6 +1,7 @@
 /* See rows.h. */
 #include "rebuild/rows.h"
 
+#include "analyze/analyze.h"
 #include "catalog/acl.h"
 #include "catalog/catalog_names.h"
 #include "catalog/names.h"
@@ -9,7 +10,7 @@
 #include "print/print.h"
 #include "session/internal.h"
 
-enum { BATCH_ROWS = 500 };
+enum { UPDATE_ROWS = 500 };
 
 struct own_session {
     struct fiber *f;
@@ -29,7 +30,8 @@ static struct status *own_session_open(struct ddl *d, const Sherd__V1__TableDesc
         return status_new(CONFLICT, "the database has been dropped");
     }
     out->f = d->f;
-    TRY(internal_open(d->f, d->router, (struct internal_login){ROLE_FIRST, db->name, "sherd rebuild", true},
+    TRY(internal_open(d->f, d->router,
+                      (struct internal_login){ROLE_FIRST, db->name, "sherd rebuild", true},
                       &out->in));
     internal_set_subject(out->in, t->id);
     internal_skip_triggers(out->in);
@@ -117,8 +119,9 @@ static struct status *update_all(struct column_pass *p, const char *table, const
         struct internal_result found;
         find.sql = arena_printf(
             a, "%s WHERE %s ORDER BY %s LIMIT %d", select,
-            find.params != NULL ? arena_printf(a, "(%s) > (%s)", key, parameters(a, 1, p->width)) : "true",
-            key, BATCH_ROWS);
+            find.params != NULL ? arena_printf(a, "(%s) > (%s)", key, parameters(a, 1, p->width))
+                                : "true",
+            key, UPDATE_ROWS);
         TRY(internal_run(p->d->f, p->session.in, find, a, &found));
         if (found.row_count == 0) {
             return NULL;
@@ -149,9 +152,10 @@ struct status *rebuild_column(struct ddl *d, const Sherd__V1__TableDesc *t,
         key = arena_printf(d->a, "%s%s%s", key, i > 0 ? ", " : "",
                            quoted(d, t->columns[primary->columns[i]->ordinal]->name));
     }
-    p.update = arena_printf(d->a, "UPDATE ONLY %s SET %s = DEFAULT WHERE (%s) >= (%s) AND (%s) <= (%s) AND %s",
-                            table, quoted(d, c->name), key, parameters(d->a, 1, p.width), key,
-                            parameters(d->a, 1 + p.width, p.width), differs_sql(d, t, c));
+    p.update = arena_printf(
+        d->a, "UPDATE ONLY %s SET %s = DEFAULT WHERE (%s) >= (%s) AND (%s) <= (%s) AND %s", table,
+        quoted(d, c->name), key, parameters(d->a, 1, p.width), key,
+        parameters(d->a, 1 + p.width, p.width), differs_sql(d, t, c));
     TRY(update_all(&p, table, key));
     *out_has_failed = p.has_failed;
     /* The statements went by names, which another table or column may have taken. */
@@ -172,12 +176,14 @@ static struct status *verify_table(struct ddl *d, const struct own_session *s, u
     struct internal_result found;
     TRY(internal_run(
         d->f, s->in,
-        INTERNAL_SQL("SELECT problem = 'not checked' FROM pg_catalog.sherd_check($1::pg_catalog.regclass) "
-                     "WHERE problem IN ('not checked', 'invalid definition', 'unreadable data') "
-                     "OR CASE WHEN $2 = '' THEN problem = 'wrong partition' "
-                     "ELSE object_name = $2 AND problem IN ('duplicate key', 'exclusion violation', "
-                     "'index expression fails', 'check violation') END ORDER BY 1 LIMIT 1",
-                     (struct internal_value){TYPE_OID, datum_int(table_id)}, internal_text(o.kind == RULED_PARTITION_KEY ? "" : o.name)),
+        INTERNAL_SQL(
+            "SELECT problem = 'not checked' FROM pg_catalog.sherd_check($1::pg_catalog.regclass) "
+            "WHERE problem IN ('not checked', 'invalid definition', 'unreadable data') "
+            "OR CASE WHEN $2 = '' THEN problem = 'wrong partition' "
+            "ELSE object_name = $2 AND problem IN ('duplicate key', 'exclusion violation', "
+            "'index expression fails', 'check violation') END ORDER BY 1 LIMIT 1",
+            (struct internal_value){TYPE_OID, datum_int(table_id)},
+            internal_text(o.kind == RULED_PARTITION_KEY ? "" : o.name)),
         a, &found));
     if (found.row_count > 0 && found.values[0].datum.i != 0) {
         return status_new(CONFLICT, "the table has changed while it was checked");
@@ -196,8 +202,9 @@ struct status *rebuild_verify(struct ddl *d, const Sherd__V1__TableDesc *t, stru
     TRY(own_session_open(d, t, &s));
     TRY(use_path_of(d, &s, t));
     for (int i = 0; i < count && !*out_is_violated; i++) {
-        TRY(table_is_partitioned(family[i]) ? NULL
-                                            : verify_table(d, &s, family[i]->id, o, out_is_violated));
+        TRY(table_is_partitioned(family[i])
+                ? NULL
+                : verify_table(d, &s, family[i]->id, o, out_is_violated));
     }
     return NULL;
 }

@@ -7,7 +7,8 @@
 
 /* Computes a generated column again where its value differs. It passes over the rows that refuse the new value. */
 struct status *rebuild_column(struct ddl *d, const Sherd__V1__TableDesc *t,
-                              const Sherd__V1__ColumnDesc *c, bool *out_has_failed) STATUS_MUST_CHECK;
+                              const Sherd__V1__ColumnDesc *c,
+                              bool *out_has_failed) STATUS_MUST_CHECK;
 /* Whether sherd_check() finds rows that violate the object. An index needs a complete copy for that. */
 struct status *rebuild_verify(struct ddl *d, const Sherd__V1__TableDesc *t, struct ruled o,
                               bool *out_is_violated) STATUS_MUST_CHECK;

@@ -13,6 +13,7 @@ enum {
     LOOK_MS = 500,
     REST_FACTOR = 50, /* After a look in vain, it rests so many times as long as that took. */
     STATUS_MS = 5000,
+    BUSY_MS = 1500,
     RETRY_MS = 3000,
     NAMED_MAX = 10,
 };
@@ -78,7 +79,7 @@ static void watch(struct fiber *f, void *arg)
             continue;
         }
         struct status *st = advance(f, n);
-        rest_ns = ms_to_ns(st != NULL ? RETRY_MS : LOOK_MS);
+        rest_ns = ms_to_ns(st != NULL ? RETRY_MS : BUSY_MS);
         if (st != NULL) {
             LOGI("rebuild", "could not begin the rebuild under new rules yet: %s", st->message);
             status_free(st);
@@ -108,20 +109,23 @@ void rules_watch_stop(struct fiber *f, struct rules_watch *w)
 
 void rules_judge(const struct node *n, struct diagnosis *l)
 {
-    const struct rules_finding *all = n->router != NULL ? rules_findings(n->router, l->arena) : NULL;
+    const struct rules_finding *all =
+        n->router != NULL ? rules_findings(n->router, l->arena) : NULL;
     Sherd__V1__Finding *pending = NULL, *blocked = NULL;
     int named = 0;
     for (const struct rules_finding *x = all; x != NULL; x = x->next) {
         if (x->problem == NULL && pending == NULL) {
-            pending = diagnosis_add(l, CONDITION_REBUILD_PENDING,
-                                    "objects are being rebuilt under new rules, such as %s in database \"%s\"",
-                                    x->object, x->database);
+            pending = diagnosis_add(
+                l, CONDITION_REBUILD_PENDING,
+                "objects are being rebuilt under new rules, such as %s in database \"%s\"",
+                x->object, x->database);
         } else if (x->problem == NULL) {
             pending->count++;
         } else if (named++ < NAMED_MAX) {
-            blocked = diagnosis_add(l, CONDITION_REBUILD_BLOCKED,
-                                    "%s in database \"%s\" cannot follow the new rules, because %s; see %s",
-                                    x->object, x->database, x->problem, x->query);
+            blocked = diagnosis_add(
+                l, CONDITION_REBUILD_BLOCKED,
+                "%s in database \"%s\" cannot follow the new rules, because %s; see %s", x->object,
+                x->database, x->problem, x->query);
         } else {
             blocked->count++;
         }

@@ -214,7 +214,7 @@
     /* The cluster's time zones: metadata/rule_set.h */ \
     X(RULE_SET, "rules/current", "", MESSAGE(rule_set), CLUSTER, \
       DECODED, STANDBY, OMITTED, OMITTED, DEFINITION, ALLOWS, STAYS, KEPT) \
-    /* The GEOS of the cluster (sql/spatial/versions.h), and "geos/checked" (geos_change.c) */ \
+    /* The GEOS of the cluster, which only release 1.0.0-rc.1 and older ones read */ \
     X(GEOS, "geos/", "<version>", BYTES("1"), CLUSTER, \
       WATCHED, STANDBY, OMITTED, OMITTED, COPIED, ALLOWS, STAYS, KEPT)
 /* clang-format on */

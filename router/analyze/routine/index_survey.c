@@ -495,18 +495,6 @@ bool routine_uses_spatial_library(const struct plan_env *env, const Sherd__V1__T
     return uses;
 }
 
-bool text_uses_spatial_library(const struct plan_env *env, const Sherd__V1__TableDesc *t,
-                               const char *sql)
-{
-    SCOPED_BUF(ids);
-    add_called(&ids, sql);
-    bool uses = sql[0] != '\0' && names_spatial_function(sql);
-    for (size_t at = 0; !uses && at < ids.len; at += sizeof(uint32_t)) {
-        uses = routine_uses_spatial_library(env, t, get_u32(ids.data + at));
-    }
-    return uses;
-}
-
 static void add_schema(struct survey *s, Sherd__V1__IndexCode *code, const char *name)
 {
     const Sherd__V1__SchemaDesc *schema =

@@ -26,11 +26,8 @@ struct sql_words sql_words_of(struct arena *a, const char *text);
 typedef void (*routine_visit)(void *ctx, const Sherd__V1__RoutineDesc *d);
 void routine_each_reached(const struct plan_env *env, const Sherd__V1__TableDesc *t,
                           uint32_t routine_id, routine_visit visit, void *ctx);
-/* Whether a routine that t calls can reach GEOS or PROJ, under any search path. */
+/* Whether one of those calls GEOS or PROJ. */
 bool routine_uses_spatial_library(const struct plan_env *env, const Sherd__V1__TableDesc *t,
                                   uint32_t routine_id);
-/* Likewise for a stored expression of t, with the routines that it calls. */
-bool text_uses_spatial_library(const struct plan_env *env, const Sherd__V1__TableDesc *t,
-                               const char *sql);
 
 #endif

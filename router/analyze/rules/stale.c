@@ -22,9 +22,9 @@
 #define TEXT_RULES "text=0.11"
 #define ZONE_PREFIX "zone "
 
-static const char *const rule_names[RULE_COUNT] = {
-    [RULE_ICU] = "icu",   [RULE_STEMMER] = "stemmer", [RULE_MATH] = "math",
-    [RULE_GEOS] = "geos", [RULE_PROJ] = "proj",       [RULE_ZONES] = "zones"};
+static const char *const rule_names[RULE_COUNT] = {[RULE_ICU] = "icu",   [RULE_STEMMER] = "stemmer",
+                                                   [RULE_MATH] = "math", [RULE_GEOS] = "geos",
+                                                   [RULE_PROJ] = "proj", [RULE_ZONES] = "zones"};
 
 static const char *version_now(const struct zone_set *zones, struct arena *a, enum rule rule)
 {
@@ -141,7 +141,8 @@ bool ruled_is_stale(struct fiber *f, const struct plan_env *env, const Sherd__V1
                     struct ruled o)
 {
     const struct catalog *c = env->catalog;
-    if (ruled_is_marked(o) || (o.kind == RULED_INDEX && status_consume(index_keys_check(o.index)))) {
+    if (ruled_is_marked(o) ||
+        (o.kind == RULED_INDEX && status_consume(index_keys_check(o.index)))) {
         return true;
     }
     if (c == NULL || (o.kind == RULED_INDEX && table_is_partitioned(t))) { /* It has no entries. */
@@ -186,8 +187,33 @@ void ruled_record(const struct catalog *c, struct arena *a, const Sherd__V1__Tab
 {
     *o.count = 0;
     if (catalog_rule_set(c) != NULL && has_expression(t, o)) {
-        write_record(catalog_zones(c), a, o, rule_uses_of(c, catalog_zones(c), a, t, o));
+        struct rule_uses uses = rule_uses_of(c, catalog_zones(c), a, t, o);
+        uses.has_text |= o.kind == RULED_COLUMN; /* Its domain may get a constraint later. */
+        write_record(catalog_zones(c), a, o, uses);
     }
+}
+
+bool ruled_has_new_uses(const struct catalog *c, const Sherd__V1__TableDesc *t, struct ruled o)
+{
+    if (*o.count == 0 || (o.kind != RULED_COLUMN && o.kind != RULED_CHECK)) {
+        return false;
+    }
+    SCOPED_ARENA(a);
+    size_t count = 0;
+    char **entries = NULL;
+    struct ruled now = o;
+    now.count = &count;
+    now.rules = &entries;
+    ruled_record(c, a, t, now);
+    bool has = false;
+    for (size_t i = 0; i < count; i++) {
+        bool is_recorded = false;
+        for (size_t k = 0; k < *o.count; k++) {
+            is_recorded |= strcmp(entries[i], (*o.rules)[k]) == 0;
+        }
+        has |= !is_recorded;
+    }
+    return has;
 }
 
 static bool has_index_id(const Sherd__V1__TableDesc *t, uint32_t index_id)
@@ -279,10 +305,11 @@ static struct status *refusal(const struct plan_env *env, uint32_t written_id,
     const char *step = o.kind == RULED_INDEX    ? "REINDEX it"
                        : o.kind == RULED_COLUMN ? "Run ALTER COLUMN ... SET EXPRESSION"
                                                 : "Copy its rows into a new table";
-    struct status *st = o.kind == RULED_INDEX && !ruled_is_marked(o) ? index_keys_check(o.index) : NULL;
-    st = st != NULL ? st
-                    : status_sql(INVALID, "55000", "%s was built under other rules",
-                                 ruled_text(a, t, o));
+    struct status *st =
+        o.kind == RULED_INDEX && !ruled_is_marked(o) ? index_keys_check(o.index) : NULL;
+    st = st != NULL
+             ? st
+             : status_sql(INVALID, "55000", "%s was built under other rules", ruled_text(a, t, o));
     if (ruled_problem(o) != NULL) {
         st = status_detail(st, "It cannot be rebuilt, because %s.", ruled_problem(o));
         return status_hint(st, "See sherd status.");
@@ -314,7 +341,9 @@ static bool is_in_the_way(struct fiber *f, const struct plan_env *env,
                           const Sherd__V1__TableDesc *t, struct ruled o, enum rules_write write)
 {
     bool is_marked = ruled_is_marked(o), is_at_risk = false;
-    bool may_mend = write == RULES_WRITE_DELETE && ruled_problem(o) != NULL;
+    bool may_mend = write == RULES_WRITE_DELETE && ruled_problem(o) != NULL &&
+                    (o.kind != RULED_INDEX || !o.index->primary ||
+                     ruled_is_old_primary_key(env->catalog, t, o));
     if (o.kind == RULED_INDEX && !table_is_partitioned(t)) {
         is_at_risk = !is_marked || (index_is_constraining(o.index) && o.index->replaces_oid == 0 &&
                                     index_stand_in(t, o.index) == NULL);

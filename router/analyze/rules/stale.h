@@ -21,6 +21,8 @@ bool ruled_is_old_primary_key(const struct catalog *c, const Sherd__V1__TableDes
 /* Records the present versions, if the cluster has a rule set. */
 void ruled_record(const struct catalog *c, struct arena *a, const Sherd__V1__TableDesc *t,
                   struct ruled o);
+/* Whether a column or a CHECK has come to use further rules, by a change of its domain or its functions. */
+bool ruled_has_new_uses(const struct catalog *c, const Sherd__V1__TableDesc *t, struct ruled o);
 /* For a table that a statement is about to store: records the objects that it has made or rebuilt. */
 void rules_record_new(const struct catalog *c, struct arena *a, Sherd__V1__TableDesc *t);
 /* For a table from a backup, whose routines and types are not in `c` yet: marks what is stale in this

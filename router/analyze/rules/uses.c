@@ -42,7 +42,8 @@ static bool has_word(const struct sql_words *w, const char *word)
 
 static bool has_never_changed(const char *zone)
 {
-    const char *bare = strncasecmp(zone, "Etc/", strlen("Etc/")) == 0 ? strchr(zone, '/') + 1 : zone;
+    const char *bare =
+        strncasecmp(zone, "Etc/", strlen("Etc/")) == 0 ? strchr(zone, '/') + 1 : zone;
     return strcasecmp(bare, "UTC") == 0 || strcasecmp(bare, "GMT") == 0;
 }
 
@@ -201,7 +202,8 @@ static void use_words(struct search *s, const char *text, bool is_body)
         const char *word = w->words[i];
         struct slice name = slice_str(word);
         bool is_call = is_at(w, i + 1, "(");
-        const struct func_def *f = is_call || is_at(w, i - 1, "::") ? func_overload(name, NULL) : NULL;
+        const struct func_def *f =
+            is_call || is_at(w, i - 1, "::") ? func_overload(name, NULL) : NULL;
         for (; f != NULL; f = func_overload(name, f)) {
             s->found.rules |= rules_of_function(f);
             if (is_call) {

@@ -57,11 +57,13 @@ static bool awaits_column(const Sherd__V1__TableDesc *t, struct ruled o)
     return false;
 }
 
+/* Only a schema change, such as the switch, pays for the search for new uses. */
 static bool needs_mark(struct ddl *d, const Sherd__V1__TableDesc *t, struct ruled o)
 {
     struct plan_env env = env_of_system(d->router, d->catalog, t->database_id, EXEMPT_SERVER_WORK);
-    return !ruled_is_marked(o) && (awaits_column(t, o) || ruled_is_stale(d->f, &env, t, o) ||
-                                   ruled_is_old_primary_key(d->catalog, t, o));
+    return !ruled_is_marked(o) &&
+           (awaits_column(t, o) || (d->schema != NULL && ruled_has_new_uses(d->catalog, t, o)) ||
+            ruled_is_stale(d->f, &env, t, o) || ruled_is_old_primary_key(d->catalog, t, o));
 }
 
 static bool needs_marks(struct ddl *d, const Sherd__V1__TableDesc *t)
@@ -146,7 +148,7 @@ static struct status *end_mark(struct ddl *d, const void *arg)
     if (!ruled_find(next, result->kind, result->id, &o) || !ruled_is_marked(o)) {
         return NULL;
     }
-    if (result->problem != NULL) {
+    if (result->is_stale) {
         ruled_mark(d->a, o, result->problem);
     } else {
         TRY(o.kind == RULED_INDEX ? index_renew_rules(d, next, o.index) : NULL);

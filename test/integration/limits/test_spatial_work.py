@@ -202,9 +202,8 @@ def grids():
         expect(sqlstate(conn, f"SELECT ST_Transform({high}, 9518)") == "58P01", "the grid has changed since the start")
         (folder / "egm08_25.gtx").write_bytes(intact)
         expect(not warnings(high, 9518) and run(conn, f"SELECT ST_Z(ST_Transform({high}, 9518))") == [(52,)], "the grid is used")
-        expect(sqlstate(conn, f"INSERT INTO t VALUES ({high})") == "55000", "an index was built without the grid")
-        run(conn, "REINDEX TABLE t")
         run(conn, f"INSERT INTO t VALUES ({high})")
+        await_that(lambda: not run(conn, "SELECT * FROM sherd_check('t')"), "the index is rebuilt with the grid", 60)
 
 
 def damaged_installation():

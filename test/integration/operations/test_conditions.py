@@ -25,9 +25,10 @@ import psycopg2
 
 import peer
 import wall_clocks
+import zone_data
 from alert_rules import EXPRESSIONS, fires, samples_of
 from cluster import free_port_range, query
-from server import Server, await_that, expect, expect_text, run_cases
+from server import BIN, Server, await_that, expect, expect_text, run_cases
 from servers import Servers
 from slow_disk import SlowDisk, library
 from limits.test_survival import plant as set_failpoints
@@ -650,26 +651,20 @@ def slewed_clock(stack):
     expect(first.metric("sherd_clock_lags_total") == 0, "the node with the right clock is blamed too")
 
 
-@causes("GeosChanged", long=True)
-def changed_geos(stack):
-    """The older GEOS merges a polygon into an empty collection, and the newer one into a line."""
-    s, db, w = single(stack, {"sql.geos_version": "3.11.1"})
-    query(db, """CREATE EXTENSION postgis; CREATE DOMAIN shape AS geometry CONSTRAINT sound CHECK (ST_IsValid(VALUE));
-        CREATE TABLE t (g geometry, n int GENERATED ALWAYS AS (ST_NPoints(ST_LineMerge(g))) STORED);
-        INSERT INTO t VALUES ('POLYGON((0 0,1 0,1 1,0 0))');
-        CREATE TABLE u (g shape) PARTITION BY LIST (ST_IsSimple(g)); CREATE TABLE part PARTITION OF u DEFAULT""")
-    s.stop()
-    s.values["sql.geos_version"] = "3.13.1"
-    db, w = s.start(PATIENCE_S).connect(), Watch(s)
-    w.sees("GeosChanged", 'column "n" in sherd.public.t', 'constraint "sound"', 'the partition key of "u" in sherd.public.part')
-    expect_text(pathlib.Path(s.dir, "log", "error.log").read_text(), "GEOS has changed")
-    query(db, "BEGIN; UPDATE t SET n = DEFAULT; SELECT * FROM sherd_check('t'); ROLLBACK")
-    expect(query(db, "SELECT object_name FROM sherd_check()") == [("n",)], "the column is outdated")
-    await_that(lambda: [x["message"].partition("match ")[2] for x in w.console("GeosChanged")] == ['column "n" in sherd.public.t'],
-               "only the table with a wrong row is left", PATIENCE_S, interval=0.2)
-    query(db, "UPDATE t SET n = DEFAULT")
-    expect(not query(db, "SELECT * FROM sherd_check()"), "the column is right")
-    w.sees_no("GeosChanged")
+@causes("RebuildPending", "RebuildBlocked", long=True)
+def changed_zones(stack):
+    s, db, w = single(stack)
+    query(db, """CREATE TABLE t (at timestamptz); CREATE UNIQUE INDEX daily ON t (((at AT TIME ZONE 'America/Lima')::date));
+        INSERT INTO t VALUES ('2020-01-15 20:00Z'), ('2020-01-16 10:00Z')""")
+    zones = zone_data.make(f"{s.dir}/zones", "2099a", {"America/Lima": "Asia/Tokyo"})
+    subprocess.run([f"{BIN}/sherd", "zones", "load", zones, "-p", str(s.ports["grpc"])], check=True, capture_output=True, timeout=PATIENCE_S)
+    w.sees("RebuildBlocked", 'index "daily"', "sherd_check('public.t')")
+    reader = s.connect()
+    query(reader, "BEGIN; SELECT FROM t")  # The swap has to wait for it.
+    query(db, "DELETE FROM t")
+    w.sees("RebuildPending", 'index "daily"')
+    query(reader, "COMMIT")
+    w.sees_no("RebuildPending", "RebuildBlocked")
 
 
 @causes("FileRepaired", "DiskFailing", "FileDamaged")

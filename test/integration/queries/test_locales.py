@@ -112,22 +112,24 @@ def upgraded(c):
     old, new = (Wire(c.sql_port(n), database="shop") for n in (1, 2))
     same(new.rows("SELECT node_id FROM sherd_nodes WHERE tzdata = '2099a'"), [("2",)])
     assert any('has tzdata' in log.read_text() for log in pathlib.Path(c.dir, "node2", "log").glob("*.log"))
-    same(states(new.query("SELECT w FROM words WHERE w > 'b' ORDER BY w"), b"N"), ["55000"])
+    for session in old, new:  # Writes wait for a rebuild, which does not begin while the nodes differ.
+        session.rows("SET lock_timeout = '100ms'")
+    assert "in_order" not in str(new.rows("EXPLAIN SELECT w FROM words WHERE w > 'b' ORDER BY w"))
     same(new.rows("SELECT w FROM words ORDER BY w"), IN_ORDER)
-    same(states(new.query("INSERT INTO words VALUES ('x')"), b"E"), ["55000"])
+    same(states(new.query("INSERT INTO words VALUES ('x')"), b"E"), ["55P03"])
     searches = {"folded": "lower(w) = 'zug'", "stemmed": "to_tsvector('english', w) @@ to_tsquery('english', 'runs')"}
     new.rows("SET enable_seqscan = off; INSERT INTO plain VALUES ('x')")
     for table, condition in searches.items():
-        same(states(new.query(f"SELECT w FROM {table} WHERE {condition}"), b"N"), ["55000"])
-        same(states(new.query(f"INSERT INTO {table} VALUES ('x')"), b"E"), ["55000"])
+        assert "Seq Scan" in str(new.rows(f"EXPLAIN SELECT w FROM {table} WHERE {condition}"))
+        same(states(new.query(f"INSERT INTO {table} VALUES ('x')"), b"E"), ["55P03"])
     new.rows("REINDEX DATABASE shop")
     for table, condition in searches.items():
         new.rows(f"INSERT INTO {table} VALUES ('x')")
-        same(states(new.query(f"SELECT w FROM {table} WHERE {condition}"), b"N"), [])
-        same(states(old.query(f"INSERT INTO {table} VALUES ('x')"), b"E"), ["55000"])
+        assert "Seq Scan" not in str(new.rows(f"EXPLAIN SELECT w FROM {table} WHERE {condition}"))
+        same(states(old.query(f"INSERT INTO {table} VALUES ('x')"), b"E"), ["55P03"])
     new.rows("INSERT INTO words VALUES ('x')")
     same(new.rows("SELECT w FROM words WHERE w > 'b' ORDER BY w"), [("bach",), ("x",), ("Zug",)])
-    same(states(old.query("DELETE FROM words"), b"E"), ["55000"])
+    same(states(old.query("DELETE FROM words"), b"E"), ["55P03"])
 
 
 def in_latin1(port):

@@ -325,23 +325,29 @@ def loads_between_releases(old, is_scheduler_new):
 
 
 def index_that_calls_geos(old):
-    """The cluster keeps its GEOS, so every node writes and uses the index at every stage."""
+    """This release has another GEOS. Until the upgrade is finished, only the old nodes write to the index."""
     os.environ["SHERDD"] = old
     search = "SELECT count(*) FROM places WHERE ST_Buffer(g, 2) && 'POINT(0 0)'"
+    insert = "INSERT INTO places VALUES ('POINT(1 1)'), ('POINT(9 9)')"
     with Cluster(3) as c:
         query(c.connect(1), "CREATE EXTENSION postgis")
         query(c.connect(1), "CREATE TABLE places (g geometry); CREATE INDEX buffers ON places USING gist (ST_Buffer(g, 2))")
-        for stage, (node, binary) in enumerate([(1, SHERDD), (1, old), (1, SHERDD), (2, SHERDD), (3, SHERDD), (1, SHERDD)]):
-            if stage == 5:
-                expect(upgrade(c, 1, "finish")[0] == 0, "the upgrade is finished")
-            restart(c, node, binary)
-            for n in 1, 2, 3:
-                conn = c.connect_retry(n)
-                query(conn, "INSERT INTO places VALUES ('POINT(1 1)'), ('POINT(9 9)'); SET enable_seqscan = off")
-                expect("buffers" in str(query(conn, f"EXPLAIN {search}")), f"node {n} does not use the index at stage {stage}")
-                expect(query(conn, search) == [(3 * stage + n,)], f"the rows of node {n} at stage {stage}")
-                conn.close()
-        expect(query(c.connect(1), "SELECT * FROM sherd_check('places')") == [], "the index is right")
+        restart(c, 1, SHERDD)
+        query(c.connect_retry(2), insert)
+        new = c.connect_retry(1)
+        query(new, "SET enable_seqscan = off")
+        expect("buffers" not in str(query(new, f"EXPLAIN {search}")) and query(new, search) == [(1,)], "a new node trusts the index")
+        try:
+            query(new, insert)
+            expect(False, "a new node writes to the index")
+        except psycopg2.Error as e:
+            expect(e.pgcode == "55000" and "sherd upgrade finish" in e.diag.message_hint, str(e))
+        for node in 2, 3:
+            restart(c, node, SHERDD)
+        expect(upgrade(c, 1, "finish")[0] == 0, "the upgrade is finished")
+        await_that(lambda: "buffers" in str(query(new, f"EXPLAIN {search}")), "the index is rebuilt", 60)
+        query(new, insert)
+        expect(query(new, search) == [(2,)] and query(new, "SELECT * FROM sherd_check('places')") == [], "the index is right")
 
 
 def role_constants(old):

@@ -1,0 +1,196 @@
+#!/usr/bin/python3
+"""docs/operating/rules.md: what depends on a time zone is rebuilt when the zone changes.
+
+usage: test_rules.py [CASE...]
+"""
+import concurrent.futures
+import contextlib
+import itertools
+import pathlib
+import sys
+import threading
+
+import psycopg2
+
+import zone_data
+from cluster import query
+from server import await_that, expect, expect_text, run_cases
+from servers import Servers
+from site_commands import pair, same
+
+MOVED = {"America/Lima": "Asia/Tokyo"}  # from five hours behind UTC to nine ahead
+DAY = "((at AT TIME ZONE 'America/Lima')::date)"
+# Lima has these on two days, and Tokyo on one.
+EVENING, MORNING = "timestamptz '2020-01-15 20:00Z'", "timestamptz '2020-01-16 10:00Z'"
+PATIENCE_S = 90
+
+
+def error_of(conn, sql):
+    try:
+        query(conn, sql)
+    except psycopg2.Error as e:
+        return e.pgcode
+    return None
+
+
+def move_lima(c):
+    c.says(f"zones load {zone_data.make(f'{c[1].dir}/zones', '2099a', MOVED)}", 0)
+
+
+def await_rebuilt(c, db, via=1):
+    await_that(lambda: "[SherdRebuild" not in (text := c.sherd("status", via=via)[1]) and "node" in text,
+               lambda: f"the rebuild ends: {c.sherd('status', via=via)[1]}", PATIENCE_S, interval=0.3)
+    await_that(lambda: not query(db, "SELECT FROM pg_class WHERE relname LIKE 'sherd_rebuild%'"), "no copy is left", PATIENCE_S)
+    same(query(db, "SELECT * FROM sherd_check()"), [])
+
+
+def await_blocked(c, *parts):
+    await_that(lambda: all(part in c.sherd("status")[1] for part in parts), lambda: f"{parts} in {c.sherd('status')[1]}", PATIENCE_S, interval=0.3)
+    c.says("status --check", 2)
+
+
+def findings(db, table):
+    return query(db, f"SELECT object_name, problem, row_key FROM sherd_check('{table}') WHERE problem <> 'outdated index' ORDER BY 1, 3")
+
+
+def uses_index(db, sql, name):
+    return name in str(query(db, f"SET enable_seqscan = off; EXPLAIN {sql}"))
+
+
+def under_load_with_a_kill():
+    with Servers(3, start=False) as c:
+        c.start(1, 2, 3)
+        query(c.connect(2), f"""
+            CREATE TABLE visits (id int PRIMARY KEY, at timestamptz, zone text DEFAULT 'America/Lima', email text,
+                                 day date GENERATED ALWAYS AS {DAY} STORED, UNIQUE (day, id));
+            INSERT INTO visits (id, at) SELECT i, {EVENING} + i * interval '7 min' FROM generate_series(1, 3000) i;
+            CREATE FUNCTION local_hour(t timestamptz) RETURNS int IMMUTABLE LANGUAGE plpgsql
+                AS $$BEGIN RETURN extract(hour FROM timezone('America/Lima', t)); END$$;
+            CREATE INDEX by_day ON visits ({DAY}); CREATE INDEX by_hour ON visits (local_hour(at));
+            CREATE INDEX by_own_zone ON visits ((at AT TIME ZONE zone));
+            CREATE INDEX early ON visits (id) WHERE at < timestamp '2020-01-20' AT TIME ZONE 'America/Lima';
+            CREATE MATERIALIZED VIEW kept AS SELECT at FROM visits; CREATE INDEX ON kept ({DAY});
+            CREATE TABLE others (at timestamptz, email text); CREATE INDEX ON others (lower(email));
+            CREATE INDEX ON others ((at AT TIME ZONE 'UTC')); CREATE INDEX ON others ((at AT TIME ZONE 'Europe/Paris'))""")
+        stop, ids = threading.Event(), itertools.count(10000)
+
+        def work(node):
+            conn, done = c.connect(node), 0
+            while not stop.is_set():
+                i = next(ids)
+                state = error_of(conn, f"""INSERT INTO visits (id, at) VALUES ({i}, {EVENING} + {i % 97} * interval '1 h');
+                    UPDATE visits SET at = at + interval '5 h' WHERE id = {i % 3000}; DELETE FROM visits WHERE id = {i - 7}""")
+                expect(state is None or state[:2] in ("40", "08", "57"), f"a write fails with {state}")
+                done += state is None
+                with contextlib.suppress(psycopg2.errors.SerializationFailure):
+                    same(*query(conn, f"""SELECT (SELECT count(*) FROM visits WHERE {DAY} = '2020-01-17'),
+                        (SELECT count(*) FROM visits WHERE {DAY} + 0 = '2020-01-17')""")[0])
+                stop.wait(0.05)
+            return done
+
+        c[1].stop()
+        c[1].environment["SHERD_CRASH_AT"] = "INDEX_FILLED"
+        c.start(1)
+        del c[1].environment["SHERD_CRASH_AT"]
+        db = c.connect(2)
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            workers = [pool.submit(work, node) for node in (2, 3)]
+            try:
+                move_lima(c)
+                await_that(lambda: not c[1].is_up(), "node 1 dies in a rebuild", PATIENCE_S)
+                c.start(1)
+                await_rebuilt(c, db)
+            finally:
+                stop.set()
+            expect(all(worker.result() > 0 for worker in workers), "nothing was written")
+        same(query(db, "SELECT * FROM sherd_check()"), [])
+        expect(uses_index(db, f"SELECT FROM visits WHERE {DAY} = '2020-01-17'", "by_day"), "the index is not used again")
+        logs = "".join(s.text() + "".join(f.read_text() for f in pathlib.Path(s.dir, "log").glob("*.log")) for s in c.values())
+        expect('table "others"' not in logs and 'index "by_day"' in logs, "other indexes were rebuilt")
+
+
+def rows_in_the_way():
+    with Servers(1) as c:
+        db = c.connect()
+        query(db, f"""
+            CREATE TABLE bookings (id int PRIMARY KEY, room int, at timestamptz); CREATE UNIQUE INDEX one_a_day ON bookings (room, {DAY});
+            CREATE TABLE stays (id int PRIMARY KEY, at timestamptz, CONSTRAINT apart EXCLUDE ({DAY} WITH =));
+            CREATE TABLE shifts (id int PRIMARY KEY, at timestamptz, day date GENERATED ALWAYS AS {DAY} STORED UNIQUE);
+            CREATE TABLE calls (id int PRIMARY KEY, at timestamptz CONSTRAINT in_time CHECK ({DAY} < '2020-01-16'));
+            CREATE TABLE events (id int, at timestamptz) PARTITION BY RANGE ({DAY});
+            CREATE TABLE before PARTITION OF events FOR VALUES FROM (MINVALUE) TO ('2020-01-16');
+            CREATE TABLE after PARTITION OF events FOR VALUES FROM ('2020-01-16') TO (MAXVALUE);
+            INSERT INTO bookings VALUES (1, 7, {EVENING}), (2, 7, {MORNING}); INSERT INTO stays SELECT id, at FROM bookings;
+            INSERT INTO shifts SELECT id, at FROM bookings; INSERT INTO events SELECT id, at FROM bookings;
+            INSERT INTO calls VALUES (1, {EVENING});
+            CREATE TEMP TABLE own (at timestamptz); CREATE INDEX ON own ({DAY}); INSERT INTO own VALUES ({EVENING})""")
+        move_lima(c)
+        same(error_of(db, f"INSERT INTO bookings VALUES (3, 7, {MORNING})"), "23505")  # It waits for the guard.
+        same(query(db, f"SELECT count(*) FROM own WHERE {DAY} = '2020-01-16'"), [(1,)])
+        same(error_of(db, "DELETE FROM own"), "55000")
+        query(db, "REINDEX TABLE own; DELETE FROM own")
+        await_blocked(c, 'index "one_a_day"', 'index "apart"', 'index "shifts_day_key"', 'constraint "in_time"',
+                      'the partition key of table "events"', "sherd_check('public.bookings')")
+        expect("2020" not in c.sherd("status")[1], "the status shows values")
+        expect(query(db, "SELECT FROM sherd_jobs WHERE kind = 'rebuild'"), "the job is not listed")
+        same(findings(db, "bookings"), [("one_a_day", "duplicate key", "id = 2")])
+        same(findings(db, "calls"), [("in_time", "check violation", "id = 1")])
+        same([problem for _, problem, _ in findings(db, "events")], ["wrong partition"])
+        for table in "bookings", "stays", "shifts", "events":
+            same(query(db, f"SELECT count(*) FROM {table} WHERE {DAY} = '2020-01-16'"), [(2,)])
+        same(query(db, "SELECT count(*) FROM shifts WHERE day = '2020-01-16'"), [(2,)])
+        same(error_of(db, f"INSERT INTO stays VALUES (3, {MORNING})"), "23P01")
+        same(error_of(db, f"INSERT INTO shifts VALUES (3, {MORNING})"), "23505")
+        same(error_of(db, f"INSERT INTO bookings VALUES (3, 8, {MORNING}), (4, 8, {EVENING})"), "23505")
+        query(db, f"INSERT INTO bookings VALUES (3, 8, {MORNING})")
+        same(error_of(db, "UPDATE bookings SET room = 8 WHERE id = 2"), "23505")
+
+        query(db, "UPDATE bookings SET room = 9 WHERE id = 2; DELETE FROM stays WHERE id = 2; DELETE FROM calls")
+        query(db, "UPDATE shifts SET at = at + interval '1 day' WHERE id = 2; UPDATE events SET at = at")
+        await_rebuilt(c, db)
+        c.says("status --check", 0)
+        query(db, f"INSERT INTO bookings VALUES (5, 9, {EVENING}) ON CONFLICT (room, {DAY}) DO NOTHING")
+        same(query(db, "SELECT count(*) FROM bookings"), [(3,)])
+        expect("before" not in str(query(db, f"EXPLAIN SELECT FROM events WHERE {DAY} = '2020-01-16'")), "it does not prune again")
+
+
+def restores_and_branches():
+    with Servers(1, start=False) as c:
+        c[1].values["backup.directories"] = f"[{c[1].dir}]"
+        c.start(1)
+        admin = c.connect()
+        query(admin, "CREATE DATABASE shop")
+        with contextlib.closing(c[1].connect(database="shop")) as db:
+            query(db, f"""CREATE TABLE t (id int PRIMARY KEY, at timestamptz, day date GENERATED ALWAYS AS {DAY} STORED);
+                CREATE INDEX ON t ({DAY}); CREATE UNIQUE INDEX one_a_day ON t ({DAY}); INSERT INTO t VALUES (1, {EVENING}), (2, {MORNING})""")
+        query(admin, f"BACKUP DATABASE shop TO 'file://{c[1].dir}/backup'")
+        move_lima(c)
+        await_blocked(c, 'database "shop"')
+        query(admin, "CREATE DATABASE branch TEMPLATE shop")
+        query(admin, f"RESTORE DATABASE shop AS restored FROM 'file://{c[1].dir}/backup'")
+        await_blocked(c, 'database "branch" cannot', 'database "restored" cannot')
+        sessions = [c[1].connect(database=name) for name in ("shop", "branch", "restored")]
+        for db in sessions:
+            same(query(db, f"SELECT count(*) FROM t WHERE {DAY} = '2020-01-16' AND day = '2020-01-16'"), [(2,)])
+            query(db, "DELETE FROM t WHERE id = 2")
+        for db in sessions:
+            await_rebuilt(c, db)
+            same(error_of(db, f"INSERT INTO t VALUES (2, {MORNING})"), "23505")
+
+
+def a_promoted_standby_goes_on():
+    with contextlib.ExitStack() as stack:
+        a, b = pair(stack, f"""CREATE TABLE t (id int PRIMARY KEY, at timestamptz); CREATE UNIQUE INDEX one_a_day ON t ({DAY});
+            INSERT INTO t VALUES (1, {EVENING}), (2, {MORNING})""")
+        a.sherd("zones", "load", str(zone_data.make(f"{a.nodes.dir}/zones", "2099a", MOVED)))
+        b.catch_up(a)
+        await_that(lambda: b.sql(f"SELECT count(*) FROM t WHERE {DAY} = '2020-01-16'") == [(2,)], "the standby finds both rows", PATIENCE_S)
+        expect_text(b.sherd("status").stdout, "one_a_day")
+        b.standby("promote", "--accept-loss")
+        b.sql("DELETE FROM t WHERE id = 2")
+        await_that(lambda: b.sql("SELECT * FROM sherd_check()") == [], "the index is rebuilt", PATIENCE_S, interval=0.3)
+
+
+if __name__ == "__main__":
+    cases = (under_load_with_a_kill, rows_in_the_way, restores_and_branches, a_promoted_standby_goes_on)
+    sys.exit(run_cases([(case.__name__, case) for case in cases if case.__name__ in sys.argv[1:] or len(sys.argv) == 1]))
