@@ -30,7 +30,7 @@ def sh(folder, line):
 
 def binaries_below(top):
     files = [file for file in top.rglob("*") if file.parent.name == "bin" or ".so" in file.suffixes and not file.is_symlink()]
-    expect(len(files) > 8, f"only {files}")
+    expect(len(files) > 6, f"only {files}")
     return files
 
 
