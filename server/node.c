@@ -54,7 +54,7 @@
 #include "replication/homes.h"
 #include "replication/witness.h"
 #include "router/history.h"
-#include "sql/exact_math.h"
+#include "sql/numeric/exact_math.h"
 #include "sql/zones.h"
 #include "store_folders.h"
 #include "verdict/verdict.h"

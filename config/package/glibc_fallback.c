@@ -68,7 +68,7 @@ EXPORTED uint32_t arc4random_uniform(uint32_t upper_bound)
 /* ---- hypot ---- */
 
 /* The server has its own hypot(), and calls this one only until the upgrade of a cluster of 1.0.0-rc.1
- * is finished (sql/exact_math.h). Until then it must give that release's results, which indexes have.
+ * is finished (sql/numeric/exact_math.h). Until then it must give that release's results, which indexes have.
  * One result in eight of glibc 2.34 differs from that of 2.35 in the last bit. So this has the method of
  * 2.35, which is Borges's: the square root is corrected by one Newton step, with h² - a² - b² as the
  * residual. Where the system has the newer function, that is called even if it gives other bits, as

@@ -1,5 +1,5 @@
-/* Which built-in functions depend on sin(), exp() and their kin (sql/exact_math.h). */
-#include "sql/exact_math.h"
+/* Which built-in functions depend on sin(), exp() and their kin (sql/numeric/exact_math.h). */
+#include "sql/numeric/exact_math.h"
 
 #include "extension/func_rows_contrib.h"
 #include "funcs.h"

@@ -1,9 +1,9 @@
 /*
- * See sql/exact_math.h. These definitions come before those of the C library, also for the libraries
+ * See sql/numeric/exact_math.h. These definitions come before those of the C library, also for the libraries
  * that the program loads. A function first tries its estimate (estimates.h), and asks MPFR if that does
  * not decide the result.
  */
-#include "sql/exact_math.h"
+#include "sql/numeric/exact_math.h"
 
 #include "base/check.h"
 #include "estimates.h"

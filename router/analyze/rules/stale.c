@@ -9,7 +9,7 @@
 #include "router/router.h"
 #include "sql/collator.h"
 #include "sql/datetime.h"
-#include "sql/exact_math.h"
+#include "sql/numeric/exact_math.h"
 #include "sql/search.h"
 #include "sql/spatial/versions.h"
 #include "uses.h"

@@ -9,7 +9,7 @@
 #include "metadata/rule_set.h"
 #include "sql/calls.h"
 #include "sql/datetime.h"
-#include "sql/exact_math.h"
+#include "sql/numeric/exact_math.h"
 #include "sql/search.h"
 #include "sql/spatial/index.h"
 #include "sql/zones.h"

@@ -20,7 +20,7 @@
 #include "calls.h"
 #include "process.h"
 #include "spatial/library.h"
-#include "sql/exact_math.h"
+#include "sql/numeric/exact_math.h"
 #include "sql/spatial/worker.h"
 #include "wire.h"
 

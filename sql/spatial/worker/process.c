@@ -9,7 +9,7 @@
 #include "base/mem.h"
 #include "base/scoped.h"
 #include "spatial/grids.h"
-#include "sql/exact_math.h"
+#include "sql/numeric/exact_math.h"
 #include "sql/spatial/worker.h"
 
 #include <errno.h>

@@ -13,7 +13,7 @@
 #include "functions/funcs.h"
 #include "process.h"
 #include "spatial/grids.h"
-#include "sql/exact_math.h"
+#include "sql/numeric/exact_math.h"
 #include "wire.h"
 
 #include <fcntl.h>

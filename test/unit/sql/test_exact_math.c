@@ -1,7 +1,7 @@
 /* The mathematical functions against MPFR. SHERD_MATH_SAMPLES sets the number of inputs of each kind. */
 #include "base/rng.h"
 #include "numeric/estimates.h"
-#include "sql/exact_math.h"
+#include "sql/numeric/exact_math.h"
 
 #include <dlfcn.h>
 #include <errno.h>

@@ -1,12 +1,12 @@
 /*
  * Mathematical functions that give the same bits on every host.
  *
- * The program defines sin(), exp(), pow() and their kin itself (sql/numeric/exact_math.c), so its own
+ * The program defines sin(), exp(), pow() and their kin itself (exact_math.c), so its own
  * code, GEOS and PROJ all get them by including <math.h>. Each returns the double that is nearest to
  * the true value. Only the functions of doubles are defined: call none such as sinf() or sinl().
  */
-#ifndef SQL_EXACT_MATH_H
-#define SQL_EXACT_MATH_H
+#ifndef SQL_NUMERIC_EXACT_MATH_H
+#define SQL_NUMERIC_EXACT_MATH_H
 
 /* What an index or a generated column records. Correct rounding leaves one possible result, so another
  * implementation keeps this version. */
