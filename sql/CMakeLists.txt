@@ -34,7 +34,7 @@ sherd_library(sql
 add_dependencies(sherd_sql absent_tiff absent_curl-gnutls) # spatial/library.c loads them.
 target_compile_definitions(sherd_sql PRIVATE SHERD_CLIENT_CODE=1) # docs/operating/faults.md, "Internal errors"
 
-# These define sin() and its kin for the whole program (sql/numeric/exact_math.h). Link-time optimization could drop a definition before the
+# These define sin() and its kin for the whole program. Link-time optimization could drop a definition before the
 # compiler makes a call of it.
 target_link_libraries(sherd_sql PRIVATE PkgConfig::MPFR)
 set_source_files_properties(numeric/exact_math.c PROPERTIES COMPILE_OPTIONS "-fno-builtin;-fno-lto")
