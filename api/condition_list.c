@@ -482,6 +482,12 @@ const struct condition conditions[CONDITION_COUNT] = {
         .remedy = "If the node has lost its data directory, it has formed a new, empty cluster. Stop it, and mount its disk or "
                   "add it as a new node. Otherwise stop the nodes of the former cluster.",
         .page = "operating/nodes.md#add"},
+    [CONDITION_NEWER_TIME_ZONES] = {
+        .name = "NewerTimeZones", .severity = SEVERITY(NOTICE), .source = CONDITION_OF_NODE,
+        .counted = "nodes whose host has a newer tzdata than the cluster",
+        .remedy = "Run \"sherd zones load\" on a host that has it, against the primary site. Until then, all nodes use the "
+                  "cluster's older time zones.",
+        .page = "operating/time-zones.md"},
     [CONDITION_RELOAD_FAILED] = {
         .name = "ReloadFailed", .severity = SEVERITY(WARNING), .source = CONDITION_OF_NODE,
         .counted = "nodes that have rejected a changed configuration",

@@ -405,6 +405,11 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Nodes that another cluster regards as its member: {{ $labels.instance }}. If the node has lost its data directory, it has formed a new, empty cluster. Stop it, and mount its disk or add it as a new node. Otherwise stop the nodes of the former cluster. See docs/operating/nodes.md#add."
+      - alert: SherdNewerTimeZones
+        expr: max without (name) (sherd_condition{name="NewerTimeZones"}) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "Nodes whose host has a newer tzdata than the cluster: {{ $labels.instance }}. Run \"sherd zones load\" on a host that has it, against the primary site. Until then, all nodes use the cluster's older time zones. See docs/operating/time-zones.md."
       - alert: SherdReloadFailed
         expr: max without (name) (sherd_condition{name="ReloadFailed"}) > 0
         labels: {severity: warning}

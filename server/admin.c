@@ -15,6 +15,7 @@
 #include "router/authority.h"
 #include "router/login_trial.h"
 #include "router/row_key.h"
+#include "router/zones.h"
 #include "scrub.h"
 #include "security.h"
 #include "verdict/verdict.h"
@@ -383,6 +384,25 @@ static struct status *test_login(struct fiber *f, struct rpc_context *ctx, const
     return grpc_sql_test_login(f, ctx, request, (Sherd__V1__TestLoginReply **)out_reply);
 }
 
+static struct status *load_zones(struct fiber *f, struct rpc_context *ctx, const void *request,
+                                 void **out_reply, void *handler_ctx)
+{
+    struct node *n = handler_ctx;
+    const Sherd__V1__LoadZonesRequest *q = request;
+    TRY(may_ask(n));
+    if (n->router == NULL) {
+        return status_new(INVALID, "to load time zones, ask a node with the role router");
+    }
+    struct zones_loaded loaded;
+    TRY(zones_load(f, n->router, pb_slice(q->zones), q->force, &loaded));
+    Sherd__V1__LoadZonesReply *r = *out_reply = ARENA_NEW(ctx->arena, Sherd__V1__LoadZonesReply);
+    sherd__v1__load_zones_reply__init(r);
+    r->version = arena_strdup(ctx->arena, loaded.version);
+    r->former_version = arena_strdup(ctx->arena, loaded.former_version);
+    r->has_changed = loaded.has_changed;
+    return NULL;
+}
+
 /* ---- calls under way: they park in the metadata client, and must end before it ---- */
 
 static const struct {
@@ -401,6 +421,7 @@ static const struct {
      check_replicas},
     {"/sherd.v1.Admin/ScrubNodes", &sherd__v1__scrub_nodes_request__descriptor, scrub_nodes},
     {"/sherd.v1.Admin/ConfirmClock", &sherd__v1__confirm_clock_request__descriptor, confirm_clock},
+    {"/sherd.v1.Admin/LoadZones", &sherd__v1__load_zones_request__descriptor, load_zones},
     {"/sherd.v1.Admin/Flush", &sherd__v1__flush_request__descriptor, flush},
     {"/sherd.v1.Admin/ChangeNode", &sherd__v1__meta_node_request__descriptor, change_node},
     {"/sherd.v1.Admin/ClusterStatus", &sherd__v1__cluster_status_request__descriptor,

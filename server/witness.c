@@ -3,6 +3,7 @@
 
 #include "base/audit.h"
 #include "base/release.h"
+#include "base/zone_set.h"
 
 #include "sherd/v1/admin.pb-c.h"
 
@@ -75,6 +76,13 @@ void witness_call(const struct rpc_context *caller, const char *method, const vo
         strcmp(method, "/sherd.v1.Admin/TestLogin") == 0 ? request : NULL;
     if (trial != NULL) {
         buf_printf(&arguments, "user=%.*s", ROLE_NAME_BYTES, trial->user);
+    }
+    const Sherd__V1__LoadZonesRequest *load =
+        strcmp(method, "/sherd.v1.Admin/LoadZones") == 0 ? request : NULL;
+    char version[ZONE_VERSION_MAX];
+    if (load != NULL && !status_is(outcome, STATUS_DENIED) &&
+        !status_consume(zone_set_check(pb_slice(load->zones), NULL, version))) {
+        buf_printf(&arguments, "version=%s", version);
     }
     put_numbers(&arguments, request, 2);
     const char *user = grpc_caller_name(caller);

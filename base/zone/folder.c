@@ -101,6 +101,9 @@ static struct status *read_source(struct listing *l)
         return unreadable(l->folder, SOURCE, strerror(error));
     }
     char *text = arena_strndup(l->arena, bytes.data, bytes.len);
+    if (strlen(text) != bytes.len) {
+        return unreadable(l->folder, SOURCE, "it has a zero byte, so it is damaged");
+    }
     if (!parse_version(text, l->version)) {
         return unreadable(l->folder, SOURCE, "it does not begin with \"# version\" and a version");
     }

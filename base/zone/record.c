@@ -123,7 +123,7 @@ bool zone_record_pack(const struct zone_file *f, struct buf *out)
         }
         if (k == used_count) {
             used[used_count++] = s;
-            buf_put_varint(&spans, (uint64_t)((int64_t)s->offset_s + OFFSET_MAX));
+            buf_put_varint(&spans, (uint64_t)(s->offset_s + OFFSET_MAX));
             buf_put_u8(&spans, s->is_dst);
             buf_put_bytes(&spans, slice_str(s->abbreviation));
         }
@@ -152,11 +152,11 @@ static bool read_span(struct reader *r, struct zone_span *out)
     uint64_t offset = read_varint(r);
     out->is_dst = read_u8(r) != 0;
     struct slice name = read_bytes(r);
-    if (!reader_ok(r) || offset == 0 || offset >= UINT64_C(2) * OFFSET_MAX ||
+    if (!reader_ok(r) || offset == 0 || offset >= 2 * OFFSET_MAX ||
         name.len >= sizeof(out->abbreviation) || !is_printable(name)) {
         return false;
     }
-    out->offset_s = (int32_t)offset - OFFSET_MAX;
+    out->offset_s = (int32_t)((int64_t)offset - OFFSET_MAX);
     memcpy(out->abbreviation, name.data, name.len);
     return true;
 }

@@ -14,11 +14,12 @@ static bool read_header(struct reader *r, struct header *h, uint8_t *version)
     struct slice magic = read_raw(r, 4);
     *version = read_u8(r);
     read_raw(r, 15);
-    uint32_t *fields[] = {&h->isutcnt, &h->isstdcnt, &h->leapcnt,
-                          &h->timecnt, &h->typecnt,  &h->charcnt};
-    for (size_t i = 0; i < sizeof(fields) / sizeof(*fields); i++) {
-        *fields[i] = read_u32(r);
-    }
+    h->isutcnt = read_u32(r);
+    h->isstdcnt = read_u32(r);
+    h->leapcnt = read_u32(r);
+    h->timecnt = read_u32(r);
+    h->typecnt = read_u32(r);
+    h->charcnt = read_u32(r);
     return reader_ok(r) && memcmp(magic.data, "TZif", 4) == 0 && h->timecnt <= CHANGES_MAX &&
            h->typecnt > 0 && h->typecnt <= 256 && h->charcnt <= 4096 && h->leapcnt <= 4096 &&
            h->isutcnt <= 256 && h->isstdcnt <= 256;
@@ -42,7 +43,7 @@ static bool read_data(struct reader *r, const struct header *h, uint32_t width, 
             return false;
         }
     }
-    uint8_t name_at[256];
+    uint8_t name_at[SPANS_MAX] = {};
     for (uint32_t i = 0; i < h->typecnt; i++) {
         f->spans[i].offset_s = (int32_t)read_u32(r);
         f->spans[i].is_dst = read_u8(r) != 0;
@@ -67,7 +68,7 @@ static bool read_data(struct reader *r, const struct header *h, uint32_t width, 
 bool zone_file_parse(struct slice bytes, struct zone_file *f)
 {
     struct reader r;
-    struct header h;
+    struct header h = {};
     uint8_t version;
     reader_init(&r, bytes);
     if (!read_header(&r, &h, &version)) {

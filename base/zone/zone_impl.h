@@ -8,7 +8,7 @@
 #define CHANGES_MAX 10000
 #define SPANS_MAX 256
 #define NAMES_MAX 4096
-#define OFFSET_MAX (168 * 3600) /* below a week, as POSIX has it */
+#define OFFSET_MAX (INT64_C(168) * 3600) /* below a week, as POSIX has it */
 #define DAY INT64_C(86400)
 
 struct zone_file {

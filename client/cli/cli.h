@@ -36,6 +36,7 @@ int command_node(int argc, char **argv);
 int command_shard(int argc, char **argv);
 int command_rehearse(int argc, char **argv);
 int command_clock(int argc, char **argv);
+int command_zones(int argc, char **argv);
 int command_rescue(int argc, char **argv);
 int command_backup(int argc, char **argv);
 int command_branch(int argc, char **argv);

@@ -273,6 +273,21 @@ static const struct command {
      "  --help            show this text\n"
      "\n"
      "exit codes: 0 success; 1 nothing was done; 2 no connection or invalid arguments\n"},
+    {"zones", command_zones, "load a newer version of the time zones",
+     "usage: sherd zones load [DIRECTORY] [--force] [-h HOST] [-p PORT]\n"
+     "\n"
+     "Replaces the cluster's time zones by those of a zoneinfo directory on this machine, which\n"
+     "must have the file tzdata.zi. The default is $TZDIR, or else /usr/share/zoneinfo. All nodes\n"
+     "change at one moment, and indexes that use a changed zone are then rebuilt. The column\n"
+     "tzdata of the view sherd_nodes shows the present version.\n"
+     "\n"
+     "  --force           load them also if their version is not newer than the cluster's\n"
+     "  -h HOST, -p PORT  any node with the role router (default 127.0.0.1, gRPC port 7433)\n"
+     "  --certs DIR       connect with TLS; see \"sherd help cert\"\n"
+     "  --help            show this text\n"
+     "\n"
+     "exit codes: 0 the cluster has these zones; 1 they were refused; 2 no connection or invalid\n"
+     "arguments\n"},
     {"rescue", command_rescue, "recover after a majority of the replicas is permanently lost",
      "usage: sherd rescue --lost N,M [--cluster NAME --accept-loss] [-h HOST] [-p PORT]\n"
      "       sherd rescue --acknowledge [-h HOST] [-p PORT]\n"

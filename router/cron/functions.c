@@ -35,7 +35,8 @@ static struct status *next_time(struct exec *x, const struct datum *args, struct
     struct zone zone;
     const char *text = arena_strndup(x->arena, args[0].p, args[0].len);
     TRY(cron_pattern_parse_whole(text, x->arena, &pattern));
-    TRY(setting_read_zone(x->env.io->zones, session_setting(x->env.session, "cron.timezone"), &zone));
+    TRY(setting_read_zone(x->env.io->zones, session_setting(x->env.session, "cron.timezone"),
+                          &zone));
     if (args[1].i < -EPOCH_2000_US || args[1].i > YEAR_9000_US) {
         return status_sql(INVALID, "22008", "timestamp out of range");
     }

@@ -11,6 +11,7 @@
 #include "sql/collator.h"
 #include "sql/search.h"
 #include "sql/spatial/versions.h"
+#include "base/zone_set.h"
 #include "node_encryption.h"
 #include "sql/spatial/worker.h"
 
@@ -78,6 +79,18 @@ void shared_keys_read_file(struct fiber *f, struct shared_keys *k, const struct 
     explicit_bzero(&r.keys, sizeof(r.keys));
 }
 
+static void read_tzdata(void *out_version)
+{
+    zone_host_version(out_version);
+}
+
+void shared_keys_read_tzdata(struct fiber *f, struct shared_keys *k, const struct node *n)
+{
+    char version[ZONE_VERSION_MAX] = "";
+    fiber_run_on(f, reader_of(k, n), read_tzdata, version);
+    memcpy(k->host_tzdata, version, sizeof(version));
+}
+
 struct key_search {
     const char *path;
     uint64_t id;
@@ -108,6 +121,12 @@ void shared_keys_check_storage(struct fiber *f, struct shared_keys *k, const str
 
 void shared_keys_judge(const struct shared_keys *k, const struct node *n, struct diagnosis *l)
 {
+    const char *zones = zone_set_version(NULL);
+    if (zones[0] != '\0' && zone_version_is_newer(k->host_tzdata, zones)) {
+        diagnosis_add(l, CONDITION_NEWER_TIME_ZONES,
+                      "the host of node %" PRIu64 " has tzdata %s, and the cluster uses %s",
+                      n->identity.node_id, k->host_tzdata, zones);
+    }
     if (n->has_failed_reload || node_encryption_has_failed_rotation(n)) {
         return; /* The condition counts each node once. */
     }
@@ -203,7 +222,7 @@ void shared_keys_report(const struct shared_keys *k, const struct config *c, str
             arena_printf(a, "ICU %u, stemmer %s, PROJ %s", collator_icu_major(),
                          stemmer_fingerprint(), spatial_proj_version()));
         add(out, a, "sql.grids_dir", spatial_grids_fingerprint());
-        if (k->tzdata[0] != '\0') {
+        if (k->tzdata[0] != '\0' && zone_set_id(NULL) == 0) { /* until there is a rule set */
             add(out, a, "tzdata", k->tzdata);
         }
     }

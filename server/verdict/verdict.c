@@ -186,6 +186,7 @@ static void watch(struct fiber *f, void *arg)
         shard_count = look(f, n);
         shared_keys_read_file(f, &v->keys, n);
         shared_keys_check_storage(f, &v->keys, n);
+        shared_keys_read_tzdata(f, &v->keys, n);
     }
     v->fiber = NULL;
     gate_open(&v->fiber_gone);
@@ -197,6 +198,7 @@ void verdict_start(struct fiber *f, struct node *n)
     gate_init(&v->fiber_gone);
     v->self_check = self_check_create();
     zone_host_version(v->keys.tzdata);
+    memcpy(v->keys.host_tzdata, v->keys.tzdata, sizeof(v->keys.tzdata));
     shared_keys_take_password(&v->keys, n, n->config->password);
     shared_keys_read_file(f, &v->keys, n);
     publish_cluster(v, &(struct diagnosis){0});

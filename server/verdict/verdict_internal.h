@@ -55,6 +55,7 @@ struct shared_keys {
     uint64_t lost_storage_key_id; /* It was in use, but not in storage.key_file; or 0. */
 
     char tzdata[ZONE_VERSION_MAX]; /* The version at the node's start; empty if it is unknown. */
+    char host_tzdata[ZONE_VERSION_MAX]; /* The same as of the last five seconds. */
 };
 
 void shared_keys_take_password(struct shared_keys *k, const struct node *n, const char *password);
@@ -62,6 +63,8 @@ void shared_keys_take_password(struct shared_keys *k, const struct node *n, cons
 void shared_keys_read_file(struct fiber *f, struct shared_keys *k, const struct node *n);
 /* A running node has its storage key in memory, and would miss the file only at its next start. */
 void shared_keys_check_storage(struct fiber *f, struct shared_keys *k, const struct node *n);
+/* An update of the host may come at any time. */
+void shared_keys_read_tzdata(struct fiber *f, struct shared_keys *k, const struct node *n);
 void shared_keys_judge(const struct shared_keys *k, const struct node *n, struct diagnosis *l);
 void shared_keys_report(const struct shared_keys *k, const struct config *c, struct arena *a,
                         Sherd__V1__NodeHealth *out);

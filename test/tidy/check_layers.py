@@ -26,6 +26,7 @@ OUTSIDE = {
     "include/router/trigger.h": "catalog", "include/router/login_delay.h": "catalog",
     "include/router/plan_controls.h": "catalog", "include/router/plan_outline.h": "plan",
     "include/router/parse.h": "analyze", "include/router/plan.h": "plan", "include/router/exec.h": "exec",
+    "include/router/zones.h": "ddl",
     "include/router/row_key.h": "exec", "include/router/ddl.h": "ddl", "include/router/session.h": "session",
     "include/router/history.h": "schema", "include/router/load.h": "pg_catalog", "include/router/console.h": "console",
     "include/router/refusal.h": "frontend", "include/router/login_trial.h": "frontend", "include/router/migration.h": "catalog",

@@ -11,6 +11,7 @@ import socket
 import struct
 import sys
 
+import zone_data
 from cluster import query
 from server import Server, await_that, expect, expect_text, run_cases
 from slow_disk import library
@@ -70,6 +71,8 @@ def always(s):
 
     sherd("node", "drain", 7, "-p", grpc, code=1, SHERD_USER="ann", SHERD_PASSWORD="hunter2")
     expect_text(s.one(event="admin", user="ann", sqlstate="42501")["arguments"], "node_id=7")
+    sherd("zones", "load", zone_data.SHIPPED, "-p", grpc, code=1, SHERD_USER="ann", SHERD_PASSWORD="hunter2")
+    s.one(event="admin", user="ann", call="/sherd.v1.Admin/LoadZones", sqlstate="42501")
     fails("nightly", query, db, "BACKUP nightly")
     s.one(event="admin", statement="BACKUP nightly", outcome="failed")
 

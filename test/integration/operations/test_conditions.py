@@ -557,7 +557,7 @@ def three(stack, values=None):
     return c, w
 
 
-@causes("KeysDiffer", "NodeNotEncrypted")
+@causes("KeysDiffer", "NodeNotEncrypted", "NewerTimeZones")
 def keys_differ(stack):
     s, _, _ = single(stack)
     values = {"node.id": 2, "cluster.initial": None, "cluster.join": f"127.0.0.1:{s.ports['grpc']}",
@@ -574,8 +574,9 @@ def keys_differ(stack):
     text = w.sees("KeysDiffer", "backup.key_file: none on node 1; key ", label='key="backup.key_file"')
     expect_text(text, "sql.postgres_version: 15 on node 1; 17 on node 2.", "storage.gc_ttl: 3600s on node 1; 7200s on node 2.",
                 "cluster.replace_after: 300s", "sql.password_file: none on node 1; another value on node 2.",
-                f"backup.directories: {s.dir} on node 1; {s.dir}/b on node 2.", "2099a on node 2.")
-    expect(sorted(x["severity"] for x in w.console("KeysDiffer")) == ["notice"] + 6 * ["warning"], text)
+                f"backup.directories: {s.dir} on node 1; {s.dir}/b on node 2.")
+    expect(sorted(x["severity"] for x in w.console("KeysDiffer")) == 6 * ["warning"], text)
+    expect_text(w.sees("NewerTimeZones", "the host of node 2 has tzdata 2099a"), "sherd zones load")
     expect(key not in text and "hunter2" not in text, text)
 
 

@@ -1,8 +1,7 @@
 #!/usr/bin/python3
-"""What queries/collations.sql cannot show: databases with a locale, dumps, plans, a node whose ICU and tzdata have
+"""What queries/collations.sql cannot show: databases with a locale, dumps, plans, a node whose ICU has
 changed, and binary forms under another client encoding. Needs root: PostgreSQL runs as user postgres."""
 import os
-import pathlib
 import struct
 import subprocess
 from unittest import mock
@@ -96,22 +95,19 @@ def nondeterministic(port):
 
 
 def upgraded(c):
-    """Node 2 starts again with a library that gives ICU, its orders and the stemmer other versions, and with other tzdata."""
+    """Node 2 starts again with a library that gives ICU, its orders and the stemmer other versions."""
     if "libicuuc" not in subprocess.run(["ldd", f"{c.binaries}/sherdd"], capture_output=True, text=True, check=True).stdout:
         print("not tried: a release build has ICU linked in, where no other library can stand in for it")
         return
     subprocess.run(["cc", "-shared", "-fPIC", "-xc", "-", "-o", f"{c.dir}/icu.so"], input=NEWER_ICU + NEWER_LIBRARIES, text=True,
                    check=True)
     Wire(c.port, database="shop").rows(BY_LIBRARIES)
-    pathlib.Path(c.dir, "tzdata.zi").write_text("# version 2099a\n")
     c.kill(2)
-    with mock.patch.dict(os.environ, LD_PRELOAD=f"{c.dir}/icu.so", TZDIR=c.dir,
+    with mock.patch.dict(os.environ, LD_PRELOAD=f"{c.dir}/icu.so",
                          ASAN_OPTIONS=os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0"):
         c.start(2)
     c.connect_retry(2).close()
     old, new = (Wire(c.sql_port(n), database="shop") for n in (1, 2))
-    same(new.rows("SELECT node_id FROM sherd_nodes WHERE tzdata = '2099a'"), [("2",)])
-    assert any('has tzdata' in log.read_text() for log in pathlib.Path(c.dir, "node2", "log").glob("*.log"))
     for session in old, new:  # Writes wait for a rebuild, which does not begin while the nodes differ.
         session.rows("SET lock_timeout = '100ms'")
     assert "in_order" not in str(new.rows("EXPLAIN SELECT w FROM words WHERE w > 'b' ORDER BY w"))
