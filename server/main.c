@@ -13,7 +13,7 @@
  * standard error), 2 wrong usage, 3 the node has been removed from its cluster.
  */
 #include "node.h"
-#include "base/zone_set.h"
+#include "base/zone/set.h"
 #include "node_encryption.h"
 #include "node_stores.h"
 
@@ -39,7 +39,7 @@
 #include "rejoin.h"
 #include "salvage.h"
 #include "security.h"
-#include "sql/zones.h"
+#include "sql/zone/rules.h"
 #include "temporary.h"
 #include "verdict/verdict.h"
 #include "witness.h"

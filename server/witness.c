@@ -3,7 +3,7 @@
 
 #include "base/audit.h"
 #include "base/release.h"
-#include "base/zone_set.h"
+#include "base/zone/set.h"
 
 #include "sherd/v1/admin.pb-c.h"
 

@@ -1,5 +1,5 @@
 /*
- * See base/zone_set.h. The packed form:
+ * See base/zone/set.h. The packed form:
  *
  *   u8 format | bytes version
  *   varint n | n times: bytes record (record.c), in the order of their first names

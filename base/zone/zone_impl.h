@@ -3,7 +3,7 @@
 #define BASE_ZONE_IMPL_H
 
 #include "base/buf.h"
-#include "base/zone_set.h"
+#include "base/zone/set.h"
 
 #define CHANGES_MAX 10000
 #define SPANS_MAX 256

@@ -20,7 +20,7 @@
 #include "metadata/bases.h"
 #include "metadata/node_slots.h"
 #include "metadata/rule_set.h"
-#include "sql/zones.h"
+#include "sql/zone/rules.h"
 
 #include <stdio.h>
 

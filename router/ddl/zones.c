@@ -5,7 +5,7 @@
 #include "metadata/rule_set.h"
 #include "router/rules.h"
 #include "schema/change.h"
-#include "sql/zones.h"
+#include "sql/zone/rules.h"
 
 #include <stdio.h>
 

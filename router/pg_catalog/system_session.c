@@ -2,7 +2,7 @@
  * statements and cursors of the one that asks. */
 #include "system_call.h"
 
-#include "base/zone_set.h"
+#include "base/zone/set.h"
 #include "session/identity.h"
 #include "session/settings/node_settings.h"
 #include "session/settings/setting_rows.h"

@@ -21,7 +21,7 @@
 #include "order.h"
 #include "search.h"
 #include "simplify.h"
-#include "sql/fragment_zones.h"
+#include "sql/zone/fragment.h"
 
 static bool needed_ordinal(const struct planner *p, const struct rel *t, int ordinal)
 {

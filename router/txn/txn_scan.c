@@ -26,7 +26,7 @@
  * the answer is lost (section 7).
  */
 #include "scan_impl.h"
-#include "base/zone_set.h"
+#include "base/zone/set.h"
 #include "reading.h"
 
 #include "base/buggify.h"

@@ -8,11 +8,11 @@
 #include "base/config/outside.h"
 #include "base/disk/encryption.h"
 #include "base/tls/revocation.h"
+#include "base/zone/set.h"
+#include "node_encryption.h"
 #include "sql/collator.h"
 #include "sql/search.h"
 #include "sql/spatial/versions.h"
-#include "base/zone_set.h"
-#include "node_encryption.h"
 #include "sql/spatial/worker.h"
 
 #include <openssl/evp.h>

@@ -7,7 +7,7 @@
 #include "base/mem.h"
 #include "base/metrics_transient.h"
 #include "base/scoped.h"
-#include "base/zone_set.h"
+#include "base/zone/set.h"
 #include "metadata/cluster_time.h"
 
 #include <inttypes.h>

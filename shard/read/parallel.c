@@ -29,7 +29,7 @@
 #include "sql/fragment_join.h"
 #include "sql/fragment_rows.h"
 #include "sql/fragment_sums.h"
-#include "sql/fragment_zones.h"
+#include "sql/zone/fragment.h"
 
 enum {
     PAGES_MAX = 8,             /* The shard's loop cannot gather for many more. */

@@ -32,7 +32,7 @@
 #include "base/long_bytes.h"
 #include "base/store/warm.h"
 #include "base/turn.h"
-#include "base/zone_set.h"
+#include "base/zone/set.h"
 #include "bounds.h"
 #include "branch/overlay_work.h"
 #include "join.h"
@@ -50,7 +50,7 @@
 #include "sql/fragment_join.h"
 #include "sql/fragment_rows.h"
 #include "sql/fragment_sums.h"
-#include "sql/fragment_zones.h"
+#include "sql/zone/fragment.h"
 #include "sql/operator_impl.h"
 
 /* ---- spans ---- */

@@ -1,6 +1,6 @@
 /* A program of the build: packs the zoneinfo folder of the pinned tzdata into the file that zones.c embeds. */
 #include "base/scoped.h"
-#include "base/zone_set.h"
+#include "base/zone/set.h"
 
 #include <stdio.h>
 

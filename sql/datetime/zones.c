@@ -1,5 +1,5 @@
-/* See sql/zones.h. */
-#include "sql/zones.h"
+/* See sql/zone/rules.h. */
+#include "sql/zone/rules.h"
 
 #include "sql/expr.h"
 

@@ -16,11 +16,11 @@
  */
 #include "sql/fragment.h"
 
-#include "base/zone_set.h"
+#include "base/zone/set.h"
 #include "functions/funcs.h"
 #include "sql/entry_form.h"
 #include "sql/fragment_join.h"
-#include "sql/fragment_zones.h"
+#include "sql/zone/fragment.h"
 #include "sql/join.h"
 #include "sql/sieve.h"
 #include "types/value_equal.h"

@@ -1,7 +1,7 @@
 /* See sql/fragment_join.h. The bytes are in fragment.c. */
 #include "sql/fragment_join.h"
 
-#include "sql/fragment_zones.h"
+#include "sql/zone/fragment.h"
 #include "sql/join.h"
 
 static int added_columns(const struct fragment_join *j)

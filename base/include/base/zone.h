@@ -1,5 +1,5 @@
 /*
- * Time zones: by name from a zone set (base/zone_set.h), or by a POSIX rule such as
+ * Time zones: by name from a zone set (base/zone/set.h), or by a POSIX rule such as
  * 'CET-1CEST,M3.5.0,M10.5.0'.
  *
  * A zone is a value: it can be copied, and needs no end. A set lives as long as the process and

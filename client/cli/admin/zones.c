@@ -1,7 +1,7 @@
 /* sherd zones load: packs a directory, and makes one call of Admin. */
 #include "api/pb.h"
 #include "base/scoped.h"
-#include "base/zone_set.h"
+#include "base/zone/set.h"
 #include "cli.h"
 #include "cluster.h"
 

@@ -8,7 +8,7 @@
 #ifndef METADATA_RULE_SET_H
 #define METADATA_RULE_SET_H
 
-#include "base/zone_set.h"
+#include "base/zone/set.h"
 #include "metadata/catalog.h"
 
 #define RULE_SET_KEY "rules/current"

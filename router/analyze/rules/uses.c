@@ -12,7 +12,7 @@
 #include "sql/numeric/exact_math.h"
 #include "sql/search.h"
 #include "sql/spatial/index.h"
-#include "sql/zones.h"
+#include "sql/zone/rules.h"
 
 #include <strings.h>
 

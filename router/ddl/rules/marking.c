@@ -11,7 +11,7 @@
 #include "ddl/type/collations.h"
 #include "jobs/registry.h"
 #include "metadata/rule_set.h"
-#include "sql/zones.h"
+#include "sql/zone/rules.h"
 
 enum {
     /* Statements queue behind the lock, so work that nobody has asked for gives way soon. */

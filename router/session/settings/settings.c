@@ -5,7 +5,7 @@
  */
 #include "session/session_internal.h"
 
-#include "base/zone_set.h"
+#include "base/zone/set.h"
 #include "node_settings.h"
 #include "planner_settings.h"
 #include "session/client_state.h"

@@ -1,12 +1,12 @@
 /* The time zones of this release, and the functions whose results depend on the cluster's. */
-#ifndef SQL_ZONES_H
-#define SQL_ZONES_H
+#ifndef SQL_ZONE_RULES_H
+#define SQL_ZONE_RULES_H
 
 #include "base/slice.h"
 
 struct func_def;
 
-/* Packed as base/zone_set.h has it. A new cluster begins with them. */
+/* Packed as base/zone/set.h has it. A new cluster begins with them. */
 struct slice zones_shipped(void);
 
 enum {
