@@ -144,8 +144,9 @@ static void compare_keys(const Sherd__V1__MetaStatusReply *r, Sherd__V1__NodeHea
                                         "finished. Then all nodes use the cluster's time zones.");
         } else if (strcmp(name, "libraries") == 0) {
             x->severity = SHERD__V1__SEVERITY__SEVERITY_NOTICE;
-            x->remedy = arena_strdup(a, "Update the other nodes too. What depends on these libraries "
-                                        "is then rebuilt. See docs/operating/rules.md.");
+            x->remedy =
+                arena_strdup(a, "Update the other nodes too. What depends on these libraries "
+                                "is then rebuilt. See docs/operating/rules.md.");
         }
     }
     for (size_t i = 0; i < h->n_findings; i++) {
