@@ -14,6 +14,7 @@
 
 enum {
     RETRY_MS = 500,
+    CLEANUP_PATIENCE_MS = 10000,
     /* A swap keeps statements waiting, and the search for deadlocks must not choose one of them. */
     SWAP_PATIENCE_MS = 200,
     /* While rows are in the way, it rests so many times as long as it has looked at them. */
@@ -39,6 +40,23 @@ struct step {
 };
 
 typedef struct status *(*step_fn)(struct step *s);
+
+/* The cleanup of the step before keeps the table for a moment. *out is NULL if the table is gone. */
+static struct status *await_table(struct ddl *d, uint32_t table_id, const Sherd__V1__TableDesc **out)
+{
+    struct retry waiting = {0};
+    for (;;) {
+        ddl_refresh_catalog(d);
+        *out = catalog_table_by_id(d->catalog, table_id);
+        if (*out == NULL || ((*out)->changing_job == 0 && (*out)->moving_to == 0)) {
+            return NULL;
+        }
+        if (retry_elapsed_ms(d->f, &waiting) > CLEANUP_PATIENCE_MS) {
+            return status_new(CONFLICT, "the table is being changed");
+        }
+        TRY(retry_pause(d->f, &waiting));
+    }
+}
 
 static struct marking_result result_of(const struct step *s, const char *problem, bool is_stale)
 {
@@ -155,11 +173,10 @@ static struct status *build_copy(const struct step *s, enum reindex_copy form)
 {
     uint32_t copy_oid = 0;
     TRY(ddl_allocate(s->d, 1, &copy_oid));
-    TRY(meta_refresh(s->d->f, s->d->router->meta));
-    ddl_refresh_catalog(s->d);
-    const Sherd__V1__TableDesc *t = catalog_table_by_id(s->d->catalog, s->t->id);
+    const Sherd__V1__TableDesc *t = NULL;
+    TRY(await_table(s->d, s->t->id, &t));
     struct ruled o;
-    if (!ruled_find(t, RULED_INDEX, s->o.id, &o) || !ruled_is_marked(o) || t->changing_job != 0 ||
+    if (!ruled_find(t, RULED_INDEX, s->o.id, &o) || !ruled_is_marked(o) ||
         (index_stand_in(t, o.index) == NULL) != (index_stand_in(s->t, s->o.index) == NULL)) {
         return status_new(CONFLICT, "the table is being changed");
     }
@@ -226,14 +243,11 @@ static bool may_pass(const struct status *st)
 static struct status *take_step(struct pass *p, step_fn fn, struct ruled wanted)
 {
     SCOPED_CHANGE(d, p->f, p->router);
-    struct step s = {.d = &d,
-                     .t = catalog_table_by_id(d.catalog, p->table_id),
-                     .zones_id = zone_set_id(catalog_zones(d.catalog))};
+    struct step s = {.d = &d};
+    TRY(await_table(&d, p->table_id, &s.t));
+    s.zones_id = zone_set_id(catalog_zones(d.catalog));
     if (!ruled_find(s.t, wanted.kind, wanted.id, &s.o)) {
         return NULL;
-    }
-    if (s.t->changing_job != 0 || s.t->moving_to != 0) {
-        return status_new(CONFLICT, "the table is being changed");
     }
     struct status *st = fn(&s);
     if (st == NULL || may_pass(st)) {
