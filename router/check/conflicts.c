@@ -13,6 +13,7 @@
 #include "base/turn.h"
 #include "bulk/key_form.h"
 #include "catalog/permitted.h"
+#include "catalog/rule_marks.h"
 #include "exec/write/exclusion.h"
 #include "sql/operator_impl.h"
 
@@ -153,7 +154,7 @@ static struct status *report(struct conflict_check *k, const struct datum *row, 
     return check_report(
         c, (struct finding){.problem = is_exclusion ? PROBLEM_EXCLUSION : PROBLEM_DUPLICATE,
                             .table = k->table,
-                            .object = k->ix->name,
+                            .object = index_original(k->table, k->ix)->name,
                             .row_key = key,
                             .detail = detail});
 }

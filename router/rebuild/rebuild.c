@@ -42,7 +42,8 @@ struct step {
 typedef struct status *(*step_fn)(struct step *s);
 
 /* The cleanup of the step before keeps the table for a moment. *out is NULL if the table is gone. */
-static struct status *await_table(struct ddl *d, uint32_t table_id, const Sherd__V1__TableDesc **out)
+static struct status *await_table(struct ddl *d, uint32_t table_id,
+                                  const Sherd__V1__TableDesc **out)
 {
     struct retry waiting = {0};
     for (;;) {
@@ -69,6 +70,8 @@ static struct status *conclude(const struct step *s, const char *problem)
     if (problem != NULL && known != NULL && strcmp(problem, known) == 0) {
         return NULL;
     }
+    const Sherd__V1__TableDesc *now = NULL;
+    TRY(await_table(s->d, s->t->id, &now));
     TRY(marking_end(s->d->f, s->d->router, result_of(s, problem, problem != NULL)));
     if (problem != NULL) {
         LOGW("rebuild", "%s cannot follow the new rules, because %s",

@@ -116,6 +116,17 @@ static void use_zone_argument(struct search *s, const struct sql_words *w, int o
     }
 }
 
+/* These methods of a jsonpath read abbreviations such as MSK from the data. */
+static bool is_path_with_dates(struct slice token)
+{
+    static const char *const methods[] = {".datetime(", ".time_tz(", ".timestamp_tz("};
+    bool is = false;
+    for (size_t i = 0; i < sizeof(methods) / sizeof(*methods); i++) {
+        is |= memmem(token.data, token.len, methods[i], strlen(methods[i])) != NULL;
+    }
+    return is;
+}
+
 static void use_zone_setting(struct search *s, char *const *settings, size_t count)
 {
     for (size_t i = 0; i < count; i++) {
@@ -213,6 +224,7 @@ static void use_words(struct search *s, const char *text, bool is_body)
         if (word[0] != '\0' && strchr("+-*/<>=~!@#%^&|?", word[0]) != NULL) {
             use_operator(s, w, word);
         }
+        s->found.rules |= is_path_with_dates(w->tokens[i]) ? RULE_BIT(RULE_ZONES) : 0;
         bool is_zone = is_at(w, i, "zone") && is_at(w, i - 1, "time");
         if (is_zone && is_at(w, i - 2, "at")) {
             use_zone_operand(s, w, i + 1, false);

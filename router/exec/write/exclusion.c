@@ -6,6 +6,7 @@
 #include "base/scoped.h"
 #include "base/turn.h"
 #include "catalog/extensions/reference_systems.h"
+#include "catalog/rule_marks.h"
 #include "pending.h"
 #include "sql/operator_impl.h"
 #include "txn/exempt_reads.h"
@@ -410,12 +411,13 @@ static struct status *judge_keys(struct exclusion *x, int n, struct datum *const
             TRY(hold(x, g->members[at])); /* of two equal keys, either may be the older one */
         }
         if (rival != NULL && !x->is_stale) {
+            const char *name = index_original(x->table, x->ix)->name;
             struct status *st = status_sql(
                 CONSTRAINT, "23P01", "conflicting key value violates exclusion constraint \"%s\"",
-                x->ix->name);
+                name);
             st = status_detail(st, "Key %s conflicts with existing key %s.", key_text(x, keys[i]),
                                key_text(x, rival->key));
-            return status_about_table(st, x->table, NULL, x->ix->name);
+            return status_about_table(st, x->table, NULL, name);
         }
     }
     return NULL;

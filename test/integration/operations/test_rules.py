@@ -40,7 +40,7 @@ def move_lima(c):
 def await_rebuilt(c, db, via=1):
     await_that(lambda: "[SherdRebuild" not in (text := c.sherd("status", via=via)[1]) and "node" in text,
                lambda: f"the rebuild ends: {c.sherd('status', via=via)[1]}", PATIENCE_S, interval=0.3)
-    await_that(lambda: not query(db, "SELECT FROM pg_class WHERE relname LIKE 'sherd_rebuild%'"), "no copy is left", PATIENCE_S)
+    await_that(lambda: not query(db, "SELECT 1 FROM pg_class WHERE relname LIKE 'sherd_rebuild%'"), "no copy is left", PATIENCE_S)
     same(query(db, "SELECT * FROM sherd_check()"), [])
 
 
@@ -132,7 +132,7 @@ def rows_in_the_way():
         await_blocked(c, 'index "one_a_day"', 'index "apart"', 'index "shifts_day_key"', 'constraint "in_time"',
                       'the partition key of table "events"', "sherd_check('public.bookings')")
         expect("2020" not in c.sherd("status")[1], "the status shows values")
-        expect(query(db, "SELECT FROM sherd_jobs WHERE kind = 'rebuild'"), "the job is not listed")
+        expect(query(db, "SELECT 1 FROM sherd_jobs WHERE kind = 'rebuild'"), "the job is not listed")
         same(findings(db, "bookings"), [("one_a_day", "duplicate key", "id = 2")])
         same(findings(db, "calls"), [("in_time", "check violation", "id = 1")])
         same([problem for _, problem, _ in findings(db, "events")], ["wrong partition"])
@@ -165,7 +165,7 @@ def restores_and_branches():
                 CREATE INDEX ON t ({DAY}); CREATE UNIQUE INDEX one_a_day ON t ({DAY}); INSERT INTO t VALUES (1, {EVENING}), (2, {MORNING})""")
         query(admin, f"BACKUP DATABASE shop TO 'file://{c[1].dir}/backup'")
         move_lima(c)
-        await_blocked(c, 'database "shop"')
+        await_blocked(c, 'database "shop" cannot')
         query(admin, "CREATE DATABASE branch TEMPLATE shop")
         query(admin, f"RESTORE DATABASE shop AS restored FROM 'file://{c[1].dir}/backup'")
         await_blocked(c, 'database "branch" cannot', 'database "restored" cannot')
