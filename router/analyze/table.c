@@ -217,6 +217,10 @@ static struct status *analyze_text(struct fiber *f, const struct plan_env *env,
     struct type_io io = follows_session ? session_formats_io(env) : catalog_io(env);
     struct plan_env plain = *env;
     plain.io = &io;
+    if (env->io == NULL && env->catalog != NULL) { /* A job has no session that knows the names. */
+        io.names = &database_names;
+        io.names_ctx = &plain;
+    }
     plain.is_stored_text = true;
     plain.is_key = text_is_key(env->catalog, table, sql);
     struct type_names unjudged;
