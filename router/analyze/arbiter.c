@@ -6,6 +6,7 @@
 
 #include "analyze/parse/trace.h"
 #include "catalog/collation.h"
+#include "catalog/rule_marks.h"
 #include "implication.h"
 #include "key_element.h"
 #include "sql/collator.h"
@@ -84,6 +85,12 @@ static struct status *fits(struct analyzer *z, const Sherd__V1__TableDesc *t,
         }
     }
     return NULL;
+}
+
+/* A rebuild drops its guard a moment after the index has taken over again. */
+static bool is_spare_copy(const Sherd__V1__TableDesc *t, const Sherd__V1__IndexDesc *ix)
+{
+    return ix->replaces_oid != 0 && !index_is_abandoned(index_original(t, ix));
 }
 
 static struct status *refuse_later(const Sherd__V1__TableDesc *t, const Sherd__V1__IndexDesc *ix)
@@ -188,7 +195,7 @@ struct status *analyze_arbiter(struct analyzer *z, struct dml *d, const char *al
                       oc->location);
         }
         for (size_t i = 0; i < t->n_indexes; i++) {
-            TRY(refuse_later(t, t->indexes[i]));
+            TRY(is_spare_copy(t, t->indexes[i]) ? NULL : refuse_later(t, t->indexes[i]));
         }
         return NULL;
     }
@@ -201,6 +208,9 @@ struct status *analyze_arbiter(struct analyzer *z, struct dml *d, const char *al
     d->arbiter_predicates = ARENA_ARRAY(z->a, struct expr *, t->n_indexes + 1);
     for (size_t i = 0; i < t->n_indexes; i++) {
         const Sherd__V1__IndexDesc *ix = t->indexes[i];
+        if (is_spare_copy(t, ix)) {
+            continue;
+        }
         bool is_meant =
             by_name && (ix->constraint || ix->unique) && strcmp(ix->name, inf->conname) == 0;
         TRY(by_name ? NULL : fits(z, t, ix, &target, &is_meant, &d->arbiter_predicates[d->narbiters]));
