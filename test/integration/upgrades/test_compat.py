@@ -78,8 +78,8 @@ def old_roles_keep_their_rights(c):
 def nothing_is_damaged(conn):
     def whole_check():  # After an upgrade, some indexes are rebuilt in the background, and a check that meets this leaves their table out.
         rows = query(conn, "SELECT * FROM sherd_check()")
-        return None if rows and all("after the check had begun" in str(row[4]) for row in rows) else [rows]
-    findings, = await_that(whole_check, "a check covers all tables", 120)
+        return None if rows and all(row[2] == "outdated index" or "after the check had begun" in str(row[4]) for row in rows) else [rows]
+    findings, = await_that(whole_check, "the indexes are rebuilt, and a check covers all tables", 120)
     expect(not findings, f"sherd_check() finds {findings[:3]}")
 
 
