@@ -1,7 +1,7 @@
 /* See rel_facts.h. */
 #include "rel_facts.h"
 
-#include "catalog/rule_marks.h"
+#include "catalog/derived/rule_marks.h"
 #include "sql/array.h"
 #include "sql/join.h"
 

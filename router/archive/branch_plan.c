@@ -12,7 +12,7 @@
 #include "catalog/acl.h"
 #include "catalog/collation.h"
 #include "catalog/definition.h"
-#include "catalog/rule_marks.h"
+#include "catalog/derived/rule_marks.h"
 #include "catalog/table.h"
 #include "catalog/vector_index.h"
 #include "metadata/bases.h"

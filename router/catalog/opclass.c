@@ -3,7 +3,7 @@
 
 #include "collation.h"
 #include "base/turn.h"
-#include "catalog/rule_marks.h"
+#include "catalog/derived/rule_marks.h"
 #include "sql/codec.h"
 #include "sql/extension_terms.h"
 #include "sql/spatial/index.h"

@@ -13,7 +13,7 @@
 #include "base/mem.h"
 #include "base/scoped.h"
 #include "catalog/definition.h"
-#include "catalog/rule_marks.h"
+#include "catalog/derived/rule_marks.h"
 #include "collation.h"
 #include "sql/codec.h"
 

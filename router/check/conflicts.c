@@ -13,7 +13,7 @@
 #include "base/turn.h"
 #include "bulk/key_form.h"
 #include "catalog/permitted.h"
-#include "catalog/rule_marks.h"
+#include "catalog/derived/rule_marks.h"
 #include "exec/write/exclusion.h"
 #include "sql/operator_impl.h"
 

@@ -2,7 +2,7 @@
 #ifndef ROUTER_REBUILD_ROWS_H
 #define ROUTER_REBUILD_ROWS_H
 
-#include "catalog/rule_marks.h"
+#include "catalog/derived/rule_marks.h"
 #include "ddl/ddl.h"
 
 /* Computes a generated column again where its value differs. It passes over the rows that refuse the new value. */

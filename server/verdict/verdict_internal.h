@@ -30,7 +30,7 @@ void records_judge(struct node *n, Sherd__V1__MetaStatusReply *r, struct diagnos
 
 /* ---- rules.c ---- */
 
-#define LIBRARIES_KEY "libraries" /* the shared key with the versions of ICU, the stemmer and PROJ */
+#define LIBRARIES_KEY "libraries" /* the shared key with their versions */
 
 struct rules_watch; /* It starts the switch and the rebuilds of router/rules.h. */
 struct rules_watch *rules_watch_start(struct node *n);

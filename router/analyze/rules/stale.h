@@ -3,13 +3,13 @@
  *
  * *Rules* are the parts of the release or the cluster that decide results, such as a time zone. An object
  * records the versions of those that it uses. It is *stale* if one has another version now, or if it is
- * marked (catalog/rule_marks.h). An object without a record is from before the cluster's rule set.
+ * marked (catalog/derived/rule_marks.h). An object without a record is from before the cluster's rule set.
  * Once the rule set exists, it is stale if it uses any rule. docs/ARCHITECTURE.md has the whole mechanism.
  */
 #ifndef ROUTER_ANALYZE_RULES_STALE_H
 #define ROUTER_ANALYZE_RULES_STALE_H
 
-#include "catalog/rule_marks.h"
+#include "catalog/derived/rule_marks.h"
 
 /* It compares a few fields, unless the object has an expression and no record. Then it may yield. */
 bool ruled_is_stale(struct fiber *f, const struct plan_env *env, const Sherd__V1__TableDesc *t,

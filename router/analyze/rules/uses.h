@@ -8,7 +8,7 @@
 #ifndef ROUTER_ANALYZE_RULES_USES_H
 #define ROUTER_ANALYZE_RULES_USES_H
 
-#include "catalog/rule_marks.h"
+#include "catalog/derived/rule_marks.h"
 
 enum rule {
     RULE_ICU,

@@ -19,7 +19,7 @@
 #include "schema/read_only.h"
 
 #include "base/loop/parking.h"
-#include "catalog/rule_marks.h"
+#include "catalog/derived/rule_marks.h"
 
 struct index_rows {
     struct router *router;

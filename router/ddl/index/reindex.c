@@ -16,7 +16,7 @@
 #include "base/scoped.h"
 #include "catalog/collation.h"
 #include "catalog/partition.h"
-#include "catalog/rule_marks.h"
+#include "catalog/derived/rule_marks.h"
 #include "ddl/access/permit.h"
 #include "ddl/outlook.h"
 #include "ddl/partition/partition_progress.h"

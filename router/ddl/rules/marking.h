@@ -1,8 +1,8 @@
-/* The schema changes that mark stale objects (catalog/rule_marks.h), and that end their marks. */
+/* The schema changes that mark stale objects (catalog/derived/rule_marks.h), and that end their marks. */
 #ifndef ROUTER_DDL_RULES_MARKING_H
 #define ROUTER_DDL_RULES_MARKING_H
 
-#include "catalog/rule_marks.h"
+#include "catalog/derived/rule_marks.h"
 #include "ddl/ddl.h"
 
 /* Whether the table has marked objects, or a copy that was built for one. */

@@ -10,7 +10,7 @@
 #include "base/check.h"
 #include "base/scoped.h"
 #include "catalog/partition.h"
-#include "catalog/rule_marks.h"
+#include "catalog/derived/rule_marks.h"
 #include "deferred_detach.h"
 #include "exclusion.h"
 #include "row_trail.h"

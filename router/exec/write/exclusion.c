@@ -6,7 +6,7 @@
 #include "base/scoped.h"
 #include "base/turn.h"
 #include "catalog/extensions/reference_systems.h"
-#include "catalog/rule_marks.h"
+#include "catalog/derived/rule_marks.h"
 #include "pending.h"
 #include "sql/operator_impl.h"
 #include "txn/exempt_reads.h"

@@ -14,7 +14,7 @@
 #include "base/turn.h"
 #include "catalog/covering.h"
 #include "catalog/publication.h"
-#include "catalog/rule_marks.h"
+#include "catalog/derived/rule_marks.h"
 #include "catalog/vector_index.h"
 #include "exclusion.h"
 #include "foreign.h"

@@ -658,7 +658,7 @@ def changed_zones(stack):
     query(db, """CREATE TABLE t (at timestamptz); CREATE UNIQUE INDEX daily ON t (((at AT TIME ZONE 'America/Lima')::date));
         INSERT INTO t VALUES ('2020-01-15 20:00Z'), ('2020-01-16 10:00Z')""")
     zones = zone_data.make(f"{s.dir}/zones", "2099a", {"America/Lima": "Asia/Tokyo"})
-    subprocess.run([f"{BIN}/sherd", "zones", "load", zones, "-p", str(s.ports["grpc"])], check=True, capture_output=True, timeout=PATIENCE_S)
+    subprocess.run([f"{BIN}/sherd", "zones", "load", zones, "-p", str(s.ports["grpc"])], check=True, timeout=PATIENCE_S)
     w.sees("RebuildBlocked", 'index "daily"', "sherd_check('public.t')")
     reader = s.connect()
     query(reader, "BEGIN; SELECT FROM t")  # The swap has to wait for it.

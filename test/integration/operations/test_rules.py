@@ -45,7 +45,8 @@ def await_rebuilt(c, db, via=1):
 
 
 def await_blocked(c, *parts):
-    await_that(lambda: all(part in c.sherd("status")[1] for part in parts), lambda: f"{parts} in {c.sherd('status')[1]}", PATIENCE_S, interval=0.3)
+    await_that(lambda: all(part in c.sherd("status")[1] for part in parts),
+               lambda: f"{parts} in {c.sherd('status')[1]}", PATIENCE_S, interval=0.3)
     c.says("status --check", 2)
 
 
@@ -184,7 +185,7 @@ def a_promoted_standby_goes_on():
             INSERT INTO t VALUES (1, {EVENING}), (2, {MORNING})""")
         a.sherd("zones", "load", str(zone_data.make(f"{a.nodes.dir}/zones", "2099a", MOVED)))
         b.catch_up(a)
-        await_that(lambda: b.sql(f"SELECT count(*) FROM t WHERE {DAY} = '2020-01-16'") == [(2,)], "the standby finds both rows", PATIENCE_S)
+        await_that(lambda: b.sql(f"SELECT count(*) FROM t WHERE {DAY} = '2020-01-16'") == [(2,)], "it finds both rows", PATIENCE_S)
         expect_text(b.sherd("status").stdout, "one_a_day")
         b.standby("promote", "--accept-loss")
         b.sql("DELETE FROM t WHERE id = 2")

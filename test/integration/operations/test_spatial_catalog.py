@@ -276,7 +276,9 @@ def other_libraries(_pg, cluster):
         cluster.start(cluster.nodes)
     conn = cluster.connect_retry(cluster.nodes, database="upgraded")
     query(conn, "INSERT INTO plain VALUES ('POINT(0 0)')")
-    refused(conn, "INSERT INTO buffered VALUES ('POINT(0 0)')", "55000")
+    query(conn, "SET lock_timeout = '100ms'")  # The rebuild does not begin while the nodes differ.
+    refused(conn, "INSERT INTO buffered VALUES ('POINT(0 0)')", "55P03")
+    query(conn, "RESET lock_timeout")
     for search in "WHERE st_buffer(g, 1) && 'POINT(0 0)'", "ORDER BY st_buffer(g, 1) <-> 'POINT(0 0)' LIMIT 1":
         expect("buffered_st_buffer_idx" not in str(query(conn, f"EXPLAIN SELECT FROM buffered {search}")), "it trusts the old entries")
     query(conn, "REINDEX TABLE buffered; INSERT INTO buffered VALUES ('POINT(0 0)')")
