@@ -1,13 +1,10 @@
 /* See rows.h. */
 #include "rebuild/rows.h"
 
-#include "analyze/analyze.h"
 #include "catalog/acl.h"
-#include "catalog/catalog_names.h"
 #include "catalog/names.h"
 #include "catalog/partition.h"
 #include "jobs/retry.h"
-#include "print/print.h"
 #include "session/internal.h"
 
 enum { UPDATE_ROWS = 500 };
@@ -96,17 +93,25 @@ static struct status *update_batch(struct column_pass *p, const struct internal_
 }
 
 /* Texts are compared, since not every type has an equality, and equal values may still differ. */
-static const char *differs_sql(struct ddl *d, const Sherd__V1__TableDesc *t,
-                               const Sherd__V1__ColumnDesc *c)
+static struct status *differs_sql(const struct column_pass *p, const Sherd__V1__TableDesc *t,
+                                  const Sherd__V1__ColumnDesc *c, const char **out)
 {
-    struct plan_env env = env_of_system(d->router, d->catalog, t->database_id, EXEMPT_SERVER_WORK);
-    const char *value = print_expr(&env, d->a, t, c->generated_sql,
-                                   (struct print_form){.type = c->type, .typmod = c->typmod});
-    struct type_io io = catalog_io(&env);
-    return arena_printf(d->a,
-                        "%s::pg_catalog.text COLLATE pg_catalog.\"C\" IS DISTINCT FROM "
-                        "(%s)::%s::pg_catalog.text COLLATE pg_catalog.\"C\"",
-                        quoted(d, c->name), value, type_shown(d->a, &io, c->type, c->typmod));
+    struct internal_result found;
+    TRY(internal_run(
+        p->d->f, p->session.in,
+        INTERNAL_SQL(
+            "SELECT format('%I::text COLLATE \"C\" IS DISTINCT FROM (%s)::%s::text COLLATE \"C\"', "
+            "attname, pg_get_expr(adbin, adrelid), format_type(atttypid, atttypmod)) "
+            "FROM pg_attrdef JOIN pg_attribute ON (attrelid, attnum) = (adrelid, adnum) "
+            "WHERE adrelid = $1 AND adnum = $2",
+            {TYPE_OID, datum_int(t->id)}, internal_int(c->attnum)),
+        p->d->a, &found));
+    if (found.row_count != 1) {
+        return status_new(CONFLICT, "the column has been changed");
+    }
+    struct slice text = datum_slice(&found.values[0].datum);
+    *out = arena_strndup(p->d->a, text.data, text.len);
+    return NULL;
 }
 
 static struct status *update_all(struct column_pass *p, const char *table, const char *key)
@@ -144,9 +149,11 @@ struct status *rebuild_column(struct ddl *d, const Sherd__V1__TableDesc *t,
     const Sherd__V1__IndexDesc *primary = t->indexes[0];
     struct own_session s SCOPED(own_session_close) = {0};
     TRY(own_session_open(d, t, &s));
-    TRY(use_path_of(d, &s, t));
     struct column_pass p = {
         .d = d, .session = s, .owner = OWNER_OF(d->catalog, t), .width = primary->n_columns};
+    const char *differs = NULL;
+    TRY(differs_sql(&p, t, c, &differs));
+    TRY(use_path_of(d, &s, t));
     const char *table = qualified(d, t->schema_id, t->name), *key = "";
     for (size_t i = 0; i < p.width; i++) {
         key = arena_printf(d->a, "%s%s%s", key, i > 0 ? ", " : "",
@@ -155,7 +162,7 @@ struct status *rebuild_column(struct ddl *d, const Sherd__V1__TableDesc *t,
     p.update = arena_printf(
         d->a, "UPDATE ONLY %s SET %s = DEFAULT WHERE (%s) >= (%s) AND (%s) <= (%s) AND %s", table,
         quoted(d, c->name), key, parameters(d->a, 1, p.width), key,
-        parameters(d->a, 1 + p.width, p.width), differs_sql(d, t, c));
+        parameters(d->a, 1 + p.width, p.width), differs);
     TRY(update_all(&p, table, key));
     *out_has_failed = p.has_failed;
     /* The statements went by names, which another table or column may have taken. */

@@ -186,6 +186,11 @@ void ruled_record(const struct catalog *c, struct arena *a, const Sherd__V1__Tab
                   struct ruled o)
 {
     *o.count = 0;
+    for (size_t i = 0; o.kind == RULED_INDEX && i < o.index->n_columns; i++) {
+        if (o.index->columns[i]->locale[0] != '\0' && o.index->icu_major == 0) {
+            o.index->icu_major = collator_icu_major(); /* The keys of CREATE TABLE lack it. */
+        }
+    }
     if (catalog_rule_set(c) != NULL && has_expression(t, o)) {
         struct rule_uses uses = rule_uses_of(c, catalog_zones(c), a, t, o);
         uses.has_text |= o.kind == RULED_COLUMN; /* Its domain may get a constraint later. */

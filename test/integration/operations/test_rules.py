@@ -71,6 +71,9 @@ def under_load_with_a_kill():
             CREATE INDEX by_own_zone ON visits ((at AT TIME ZONE zone));
             CREATE INDEX early ON visits (id) WHERE at < timestamp '2020-01-20' AT TIME ZONE 'America/Lima';
             CREATE MATERIALIZED VIEW kept AS SELECT at FROM visits; CREATE INDEX ON kept ({DAY});
+            CREATE TYPE half AS ENUM ('am', 'pm'); CREATE TABLE halves (at timestamptz, half half GENERATED ALWAYS AS
+                (CASE WHEN extract(hour FROM at AT TIME ZONE 'America/Lima') < 12 THEN 'am'::half ELSE 'pm'::half END) STORED);
+            INSERT INTO halves SELECT at FROM visits;
             CREATE TABLE others (at timestamptz, email text); CREATE INDEX ON others (lower(email));
             CREATE INDEX ON others ((at AT TIME ZONE 'UTC')); CREATE INDEX ON others ((at AT TIME ZONE 'Europe/Paris'))""")
         stop, ids = threading.Event(), itertools.count(10000)
