@@ -6,7 +6,7 @@
 
 #include "analyze/parse/trace.h"
 #include "catalog/collation.h"
-#include "catalog/rule_marks.h"
+#include "catalog/derived/rule_marks.h"
 #include "implication.h"
 #include "key_element.h"
 #include "sql/collator.h"
