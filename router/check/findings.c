@@ -1,6 +1,7 @@
 /* Turns findings into result rows: names the problem, the row and the remedy. */
 #include "checker.h"
 
+#include "analyze/rules/stale.h"
 #include "base/check.h"
 #include "base/scoped.h"
 #include "catalog/names.h"
@@ -142,9 +143,14 @@ static const char *remedy(struct checker *c, const struct finding *found)
     const Sherd__V1__TableDesc *t = found->table;
     ASSERT(t != NULL || found->problem == PROBLEM_REFERENCE || found->problem == PROBLEM_NAME);
     switch (found->problem) {
+    case PROBLEM_OUTDATED_INDEX:
+        if (strcmp(found->object, t->indexes[0]->name) == 0 &&
+            ruled_is_old_primary_key(c->x->env.catalog, t, ruled_index(t->indexes[0]))) {
+            return "Delete the rows with equal keys, drop the primary key, and add it again.";
+        }
+        [[fallthrough]];
     case PROBLEM_MISSING_ENTRY:
     case PROBLEM_STALE_ENTRY:
-    case PROBLEM_OUTDATED_INDEX:
     case PROBLEM_WRONG_ROW_KEY:
         return arena_printf(a, "REINDEX INDEX %s;", in_schema_of(c, t, found->object));
     case PROBLEM_MUTABLE_INDEX:

@@ -112,6 +112,7 @@ def patterns_functions_and_fields(c):
 
     same(len(w.rows("SELECT * FROM boxes WHERE b = '(ANN)'::mailbox")), 2)
     same(state_of(w, "INSERT INTO boxes VALUES ('(ANN)')"), "55000")
+    same(w.rows("SELECT remedy ~ 'add it again' FROM sherd_check('boxes') WHERE object_name = 'boxes_pkey'"), [("t",)])
     delete = "DELETE FROM boxes WHERE (b).mail COLLATE \"C\" = 'Ann'"
     same(state_of(w, delete), "55000")  # The cascade would take the letters of both rows.
     w.rows("ALTER TABLE letters DROP CONSTRAINT letters_b_fkey")
