@@ -12,6 +12,7 @@
 #include "catalog/acl.h"
 #include "catalog/derived/row_values.h"
 #include "catalog/names.h"
+#include "ddl/rules/marking.h"
 #include "sql/numeric.h"
 #include "sql/spatial/index.h"
 
@@ -102,6 +103,7 @@ static struct row_rule choose_rule(struct row_check *r, const struct expr *e, co
     struct expr *root = (struct expr *)(uintptr_t)e;
     struct rule_search search = {.r = r};
     if (r->c->out != NULL && check_is_immutable(e)) {
+        search.is_found = marking_has_begun(t);
         expr_walk(&root, note_ruled_call, &search);
     }
     if (!search.is_found) {
@@ -160,6 +162,13 @@ static struct status *report_failure(struct row_check *r, struct row_rule *rule,
         return check_report_error(r->c, found, st);
     }
     bool is_mutable = strcmp(st->sqlstate, "42P17") == 0;
+    if (!is_mutable && marking_has_begun(r->rules.table)) { /* The rebuild must not take it for verified. */
+        found.problem = PROBLEM_DEFINITION;
+        found.detail = arena_strdup(r->c->row_arena, st->message);
+        status_free(st);
+        rule->e = NULL;
+        return check_report(r->c, found);
+    }
     check_note_skipped(r->c, r->rules.table, rule->what, rule->name,
                        is_mutable
                            ? "Its function depends on more than its arguments"
