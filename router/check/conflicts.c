@@ -12,8 +12,8 @@
 #include "base/scoped.h"
 #include "base/turn.h"
 #include "bulk/key_form.h"
-#include "catalog/permitted.h"
 #include "catalog/derived/rule_marks.h"
+#include "catalog/permitted.h"
 #include "exec/write/exclusion.h"
 #include "sql/operator_impl.h"
 

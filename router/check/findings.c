@@ -142,7 +142,8 @@ static const char *remedy(struct checker *c, const struct finding *found)
     struct arena *a = c->row_arena;
     const Sherd__V1__TableDesc *t = found->table;
     ASSERT(t != NULL || found->problem == PROBLEM_REFERENCE || found->problem == PROBLEM_NAME);
-    if (found->problem == PROBLEM_OUTDATED_INDEX && strcmp(found->object, t->indexes[0]->name) == 0 &&
+    if (found->problem == PROBLEM_OUTDATED_INDEX &&
+        strcmp(found->object, t->indexes[0]->name) == 0 &&
         ruled_is_old_primary_key(c->x->env.catalog, t, ruled_index(t->indexes[0]))) {
         return "Drop the primary key and add it again.";
     }

@@ -73,8 +73,8 @@ static struct status *prepare_index(struct index_checks *all, const struct table
     if (k.ix->primary) {
         return NULL;
     }
-    struct status *st = vector_tree_verify(&(struct tree_reader){c->f, c->x->env.router, c->x->txn}, all->table,
-                            k.ix);
+    struct status *st = vector_tree_verify(&(struct tree_reader){c->f, c->x->env.router, c->x->txn},
+                                           all->table, k.ix);
     if (status_is(st, STATUS_CORRUPT)) {
         status_free(st);
         return check_report(c, about_index(all, &k, PROBLEM_MISSING_ENTRY, no_row,

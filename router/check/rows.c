@@ -59,10 +59,9 @@ static void note_ruled_call(struct expr **node, void *ctx)
     struct rule_search *s = ctx;
     const struct func_def *f = (*node)->func;
     if (f != NULL) {
-        s->is_found |=
-            f->routine_id != 0
-                ? routine_uses_rules(s->r->c->x->env.catalog, s->r->rules.table, f->routine_id)
-                : func_uses_spatial_library(f);
+        s->is_found |= f->routine_id != 0 ? routine_uses_rules(s->r->c->x->env.catalog,
+                                                               s->r->rules.table, f->routine_id)
+                                          : func_uses_spatial_library(f);
     }
 }
 
@@ -162,7 +161,8 @@ static struct status *report_failure(struct row_check *r, struct row_rule *rule,
         return check_report_error(r->c, found, st);
     }
     bool is_mutable = strcmp(st->sqlstate, "42P17") == 0;
-    if (!is_mutable && marking_has_begun(r->rules.table)) { /* The rebuild must not take it for verified. */
+    if (!is_mutable &&
+        marking_has_begun(r->rules.table)) { /* The rebuild must not take it for verified. */
         found.problem = PROBLEM_DEFINITION;
         found.detail = arena_strdup(r->c->row_arena, st->message);
         status_free(st);

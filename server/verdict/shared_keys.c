@@ -219,8 +219,8 @@ void shared_keys_report(const struct shared_keys *k, const struct config *c, str
     }
     if (c->role_router || c->role_shard) {
         add(out, a, LIBRARIES_KEY,
-            arena_printf(a, "ICU %u, stemmer %s, %s", collator_icu_major(),
-                         stemmer_fingerprint(), SPATIAL_LIBRARIES));
+            arena_printf(a, "ICU %u, stemmer %s, %s", collator_icu_major(), stemmer_fingerprint(),
+                         SPATIAL_LIBRARIES));
         add(out, a, "sql.grids_dir", spatial_grids_fingerprint());
         if (k->tzdata[0] != '\0' && zone_set_id(NULL) == 0) { /* until there is a rule set */
             add(out, a, "tzdata", k->tzdata);

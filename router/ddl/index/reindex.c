@@ -15,8 +15,8 @@
 #include "analyze/rules/stale.h"
 #include "base/scoped.h"
 #include "catalog/collation.h"
-#include "catalog/partition.h"
 #include "catalog/derived/rule_marks.h"
+#include "catalog/partition.h"
 #include "ddl/access/permit.h"
 #include "ddl/outlook.h"
 #include "ddl/partition/partition_progress.h"
@@ -167,7 +167,8 @@ struct status *reindex_build_copy(struct ddl *d, const Sherd__V1__TableDesc *t, 
         copy->name = choose_name(d, t->schema_id, copy->name, NULL, "ccnew");
         copy->replaces_oid = 0;
     } else {
-        copy->name = arena_printf(d->a, "sherd_%s_%u", is_training ? "training" : "rebuild", copy_oid);
+        copy->name =
+            arena_printf(d->a, "sherd_%s_%u", is_training ? "training" : "rebuild", copy_oid);
         copy->replaces_oid = index_oid;
     }
     copy->oid = copy_oid;
@@ -278,7 +279,8 @@ static struct status *build_and_swap(struct ddl *d, struct reindex_target target
     struct status *st = permit_again(d);
     st = st != NULL ? st : swap(d->f, d->router, d->permit, target, copy_oid, patience_ms);
     if (status_is(st, STATUS_DENIED)) { /* The role can no longer drop the copy itself. */
-        struct status *left = reindex_swap(d->f, d->router, t->id, REINDEX_NO_INDEX, copy_oid, patience_ms);
+        struct status *left =
+            reindex_swap(d->f, d->router, t->id, REINDEX_NO_INDEX, copy_oid, patience_ms);
         if (left != NULL) {
             status_free(st);
             return left;

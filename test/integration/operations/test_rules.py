@@ -166,7 +166,8 @@ def restores_and_branches():
         query(admin, "CREATE DATABASE shop")
         with contextlib.closing(c[1].connect(database="shop")) as db:
             query(db, f"""CREATE TABLE t (id int PRIMARY KEY, at timestamptz, day date GENERATED ALWAYS AS {DAY} STORED);
-                CREATE INDEX ON t ({DAY}); CREATE UNIQUE INDEX one_a_day ON t ({DAY}); INSERT INTO t VALUES (1, {EVENING}), (2, {MORNING})""")
+                CREATE INDEX ON t ({DAY}); CREATE UNIQUE INDEX one_a_day ON t ({DAY});
+                INSERT INTO t VALUES (1, {EVENING}), (2, {MORNING})""")
         query(admin, f"BACKUP DATABASE shop TO 'file://{c[1].dir}/backup'")
         move_lima(c)
         await_blocked(c, 'database "shop" cannot')
