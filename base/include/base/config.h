@@ -108,7 +108,6 @@ struct config {
     char *crl_file;           /* or NULL */
     char *metrics_token_file; /* or NULL */
     char *metrics_token;      /* its first line; NULL: /metrics asks for none */
-    char *geos_version;       /* NULL: the cluster's */
 };
 
 #define CONFIG_VARIABLE_PREFIX "SHERDD_"

@@ -235,7 +235,7 @@ struct status *coerce_bool(struct analyzer *z, struct expr *e, const char *place
 struct expr *fold(struct analyzer *z, struct expr *e)
 {
     /* old_rules.c has to see every call of an older key. */
-    if (e->kind != EXPR_CALL || e->func->class != FUNC_SCALAR || z->env->is_legacy_text) {
+    if (e->kind != EXPR_CALL || e->func->class != FUNC_SCALAR || z->env->avoids_folding) {
         return e;
     }
     /* Columns stay: they must be grouped, and tell which query an aggregate belongs to. */

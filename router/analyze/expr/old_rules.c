@@ -118,7 +118,7 @@ static bool expr_has_old_rules(struct fiber *f, const struct plan_env *env,
     own.literals = NULL;
     own.trace = NULL;
     own.avoids_inlining = true;
-    own.is_legacy_text = true; /* A folded constant would hide the call that has made it. */
+    own.avoids_folding = true; /* A folded constant would hide the call that has made it. */
     own.authority =
         authority_exempt(authority_of_owner(OWNER_OF(env->catalog, t)), EXEMPT_DEFINITION);
     struct expr *e = NULL;

@@ -135,7 +135,7 @@ struct plan_env {
     const struct type_io *io; /* time zone, formats, 'now': sessions that differ in them share no
                                * plans. NULL: the defaults */
     struct kept_formats kept;
-    bool is_legacy_text;              /* of an older key: see catalog/text_rules.h */
+    bool avoids_folding;              /* Calls with constant arguments stay calls. */
     struct lookups *lookups;          /* notes them; may be NULL */
     const Sherd__V1__TableDesc *view; /* whose text is read: its sources tell what names mean */
     bool is_definition;        /* what is planned is not run: it may read what has no rows yet */
@@ -155,7 +155,6 @@ struct plan_env {
     bool avoids_catalog_shortcuts; /* catalog_shortcuts is disabled */
     bool is_new_definition;        /* The text is about to be stored: analyze/expr/row_address.h */
     int postgres_version;      /* sherd.postgres_version; 0, which means 15, without a session */
-    bool is_legacy_comparison; /* of an older key: see catalog/text_rules.h */
     struct transition_tables *transitions; /* of the trigger whose statement this is; or NULL */
     struct plan_controls controls;
     const char *outline; /* for the planner to follow (router/plan_outline.h); or NULL */

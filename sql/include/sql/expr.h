@@ -168,10 +168,6 @@ struct func_def {
     bool is_variadic;
     bool is_cast;
     bool needs_session; /* goes through eval_ctx.session_call */
-    /* Case conversion and regular expressions gave other results up to release 0.4. Each function
-     * that uses them has a twin with this flag, which still gives those. The twins serve the indexes
-     * and generated columns that were made then. */
-    bool is_legacy_text;
     /* Each function that cuts a text into lexemes has a twin with this flag, for databases whose
      * LC_CTYPE is C. It folds only ASCII letters, and takes every other character for a letter. */
     bool is_ascii_search;
@@ -222,13 +218,10 @@ enum {
 
 /* Ids are PostgreSQL's pg_proc oids (and from 12000 ours). NULL: no such function. */
 const struct func_def *func_by_id(uint32_t id);
-/* The twin of f that has this value of is_legacy_text, or f if it has no twin. Twins share their id,
- * and func_by_id() and resolution give the one that is not legacy. */
-const struct func_def *func_with_text_rules(const struct func_def *f, bool is_legacy);
 /* The twin of f that has is_ascii_search, or f if it has none. */
 const struct func_def *func_with_ascii_search(const struct func_def *f);
-/* The number of a function in an encoded expression. A legacy twin has its id, and the other twin
- * has another number. */
+/* The number of a function in an encoded expression. It differs from the id for twins, and for
+ * functions whose results have changed since release 0.4. */
 uint32_t func_code(const struct func_def *f);
 const struct func_def *func_by_code(uint32_t code);
 /* All of them in order of id, for pg_proc and pg_operator. Returns how many; index from 0. */
