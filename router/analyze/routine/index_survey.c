@@ -471,15 +471,20 @@ static struct survey survey_any_path(const struct plan_env *env, struct arena *a
 }
 
 void routine_each_reached(const struct plan_env *env, const Sherd__V1__TableDesc *t,
-                          uint32_t routine_id, routine_visit visit, void *ctx)
+                          uint32_t routine_id, routine_visit visit, type_visit visit_type,
+                          void *ctx)
 {
     SCOPED_ARENA(a);
     struct survey s = survey_any_path(env, a, t, routine_id);
     for (size_t at = 0; at < s.found.len; at += sizeof(uint32_t)) {
         const Sherd__V1__RoutineDesc *d =
             catalog_routine_by_id(env->catalog, get_u32(s.found.data + at));
+        const Sherd__V1__TypeDesc *type =
+            catalog_type_by_id(env->catalog, get_u32(s.found.data + at));
         if (d != NULL) {
             visit(ctx, d);
+        } else if (type != NULL) {
+            visit_type(ctx, type);
         }
     }
     survey_deinit(&s);

@@ -22,10 +22,12 @@ struct sql_words {
 /* `a` is a scratch arena. */
 struct sql_words sql_words_of(struct arena *a, const char *text);
 
-/* Visits a routine that t calls, and all that it can reach under any search path. */
+/* Visits a routine that t calls, and all routines and types that it can reach under any search path. */
 typedef void (*routine_visit)(void *ctx, const Sherd__V1__RoutineDesc *d);
+typedef void (*type_visit)(void *ctx, const Sherd__V1__TypeDesc *t);
 void routine_each_reached(const struct plan_env *env, const Sherd__V1__TableDesc *t,
-                          uint32_t routine_id, routine_visit visit, void *ctx);
+                          uint32_t routine_id, routine_visit visit, type_visit visit_type,
+                          void *ctx);
 /* Whether one of those calls GEOS or PROJ. */
 bool routine_uses_spatial_library(const struct plan_env *env, const Sherd__V1__TableDesc *t,
                                   uint32_t routine_id);

@@ -6,6 +6,7 @@
 #include "base/scoped.h"
 #include "catalog/collation.h"
 #include "catalog/definition.h"
+#include "catalog/routine_names.h"
 #include "metadata/rule_set.h"
 #include "sql/calls.h"
 #include "sql/datetime.h"
@@ -127,6 +128,49 @@ static bool is_path_with_dates(struct slice token)
     return is;
 }
 
+/* A body that has a value with a zone can read it from a text that names any zone, without a call or
+ * a cast to show that. So can one that builds its statements, or whose types are not plain to see. */
+static bool names_zones(const char *word)
+{
+    static const char *const words[] = {"timestamptz", "timetz",     "tstzrange", "tstzmultirange",
+                                        "execute",     "set_config", "rowtype"};
+    bool names = false;
+    for (size_t i = 0; i < sizeof(words) / sizeof(*words); i++) {
+        names |= strcmp(word + (word[0] == '_'), words[i]) == 0;
+    }
+    return names;
+}
+
+// NOLINTNEXTLINE(misc-no-recursion): a type cannot contain itself
+static bool may_have_zone(const struct catalog *c, type_oid type)
+{
+    type_oid part = type_element(type) != 0 ? type_element(type) : range_subtype(type);
+    if (part != 0) {
+        return may_have_zone(c, part);
+    }
+    if (!type_is_user(type)) {
+        const struct type_info *info = type_find(type);
+        return type == TYPE_TIMESTAMPTZ || type == TYPE_TIMETZ || info == NULL ||
+               info->category == 'P';
+    }
+    const Sherd__V1__TypeDesc *t = catalog_type_by_id(c, type_user_id(type));
+    bool may = t == NULL || (t->base_type != 0 && may_have_zone(c, t->base_type));
+    for (size_t i = 0; !may && i < t->n_fields; i++) {
+        may = !t->fields[i]->dropped && may_have_zone(c, t->fields[i]->type);
+    }
+    return may;
+}
+
+static void use_type(struct search *s, type_oid type)
+{
+    s->found.rules |= may_have_zone(s->env.catalog, type) ? RULE_BIT(RULE_ZONES) : 0;
+}
+
+static void use_named_type(void *ctx, const Sherd__V1__TypeDesc *t)
+{
+    use_type(ctx, type_desc_oid(t));
+}
+
 static void use_zone_setting(struct search *s, char *const *settings, size_t count)
 {
     for (size_t i = 0; i < count; i++) {
@@ -229,8 +273,7 @@ static void use_words(struct search *s, const char *text, bool is_body)
         if (is_zone && is_at(w, i - 2, "at")) {
             use_zone_operand(s, w, i + 1, false);
         }
-        /* A body may read such a value from a text that names any zone. */
-        if (is_body && (is_at(w, i, "timestamptz") || is_at(w, i, "timetz") ||
+        if (is_body && (names_zones(word) || (is_at(w, i, "type") && is_at(w, i - 1, "%")) ||
                         (is_zone && is_at(w, i - 2, "with")))) {
             s->found.rules |= RULE_BIT(RULE_ZONES);
         }
@@ -251,11 +294,45 @@ static void use_routine(void *ctx, const Sherd__V1__RoutineDesc *d)
     struct search *s = ctx;
     use_zone_setting(s, d->settings, d->n_settings);
     use_words(s, d->body, true);
+    use_type(s, d->result_type);
     for (size_t i = 0; i < d->n_params; i++) {
+        use_type(s, d->params[i]->type);
         use_words(s, d->params[i]->default_sql, true);
     }
     for (size_t i = 0; i < d->n_statements; i++) {
         use_words(s, d->statements[i]->query_sql, true);
+    }
+}
+
+struct cast_search {
+    struct search *s;
+    const struct sql_words *words;
+};
+
+static bool use_cast(void *ctx, const Sherd__V1__RoutineDesc *d)
+{
+    const struct cast_search *c = ctx;
+    bool has_source = false;
+    for (size_t i = 0; d->cast != NULL && i < c->s->table->n_columns; i++) {
+        const Sherd__V1__ColumnDesc *column = c->s->table->columns[i];
+        has_source |= column->type == d->params[0]->type && has_word(c->words, column->name);
+    }
+    if (has_source ||
+        (d->cast != NULL && (has_word(c->words, "::") || has_word(c->words, "cast")) &&
+         is_at_hand(c->s, c->words, d->params[0]->type))) {
+        routine_each_reached(&c->s->env, c->s->table, d->id, use_routine, use_named_type, c->s);
+    }
+    return true;
+}
+
+/* Only keys have the functions of users' casts in their texts. */
+static void use_casts(struct search *s, const char *sql)
+{
+    if (sql[0] != '\0' && s->env.catalog != NULL) {
+        SCOPED_ARENA(a);
+        struct sql_words words = sql_words_of(a, sql);
+        catalog_each_routine_named(s->env.catalog, s->env.database_id, ROUTINE_CAST_NAME, use_cast,
+                                   &(struct cast_search){s, &words});
     }
 }
 
@@ -276,7 +353,7 @@ static void use_text(struct search *s, const char *sql)
         if (s->env.catalog == NULL) {
             s->found.rules = RULE_BIT(RULE_COUNT) - 1;
         } else {
-            routine_each_reached(&s->env, s->table, token.oid, use_routine, s);
+            routine_each_reached(&s->env, s->table, token.oid, use_routine, use_named_type, s);
         }
     }
 }
@@ -339,10 +416,12 @@ struct rule_uses rule_uses_of(const struct catalog *c, const struct zone_set *zo
     switch (o.kind) {
     case RULED_COLUMN:
         use_text(&s, o.column->generated_sql);
+        use_casts(&s, o.column->generated_sql);
         use_domain(&s, o.column);
         return s.found;
     case RULED_CHECK:
         use_text(&s, o.check->check_sql);
+        use_casts(&s, o.check->check_sql);
         return s.found;
     case RULED_INDEX:
         use_index(&s, o.index);
@@ -363,6 +442,6 @@ bool routine_uses_rules(const struct catalog *c, const Sherd__V1__TableDesc *t, 
 {
     SCOPED_ARENA(a);
     struct search s = search_begin(c, catalog_zones(c), a, t);
-    routine_each_reached(&s.env, t, routine_id, use_routine, &s);
+    routine_each_reached(&s.env, t, routine_id, use_routine, use_named_type, &s);
     return s.found.rules != 0 || s.found.zones.n > 0;
 }

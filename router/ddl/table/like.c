@@ -242,7 +242,7 @@ struct status *like_constraints(struct ddl *d, Sherd__V1__TableDesc *t,
     }
     for (size_t i = 0; (l->options & INDEXES) != 0 && i < src->n_indexes; i++) {
         const Sherd__V1__IndexDesc *ix = src->indexes[i];
-        if (index_is_visible(src, ix) && is_key(ix)) {
+        if (index_is_visible(src, ix) && ix->replaces_oid == 0 && is_key(ix)) {
             TRY(copy_key(d, t, src, ix));
         }
     }
@@ -331,7 +331,7 @@ struct status *like_rest(struct ddl *d, uint32_t schema, const char *name,
     TRY(find_source(d, l, &src));
     for (size_t i = 0; (l->options & INDEXES) != 0 && i < src->n_indexes; i++) {
         const Sherd__V1__IndexDesc *ix = src->indexes[i];
-        if (index_is_visible(src, ix) && !is_key(ix)) {
+        if (index_is_visible(src, ix) && ix->replaces_oid == 0 && !is_key(ix)) {
             const Sherd__V1__TableDesc *t = catalog_table(d->catalog, schema, slice_str(name));
             uint32_t oid;
             TRY(like_index(d, t, src, ix, &oid));

@@ -131,6 +131,32 @@ def schedules_and_a_standby_follow():
         await_that(lambda: b.sql(f"SELECT {LIMA_HOUR.format(NOON)}") == [(21,)], "the standby has the new zones", 60)
 
 
+# The parameters and the result of a function, and its body. None of the bodies shows that it reads a zone.
+HIDDEN = {"returned": ("(s text) RETURNS timestamptz", "BEGIN RETURN s; END"),
+          "output": ("(s text, OUT t timestamptz)", "BEGIN t := s; END"),
+          "of_domain": ("(s text) RETURNS timestamp", "DECLARE t moment := s; BEGIN RETURN timezone('UTC', t); END"),
+          "of_field": ("(s text) RETURNS timestamp", "DECLARE p stamped; BEGIN p.t := s; RETURN timezone('UTC', p.t); END"),
+          "of_range": ("(s text) RETURNS timestamp", "BEGIN RETURN timezone('UTC', lower(format('[%s,)', s)::tstzrange)); END")}
+
+
+def hidden_uses_are_rebuilt():
+    with Servers(1) as c:
+        db = c.connect()
+        query(db, """CREATE DOMAIN moment AS timestamptz; CREATE TYPE stamped AS (t timestamptz);
+            CREATE TABLE texts (s text); INSERT INTO texts VALUES ('2020-01-15 20:00 America/Lima')""")
+        for name, (head, body) in HIDDEN.items():
+            query(db, f"CREATE FUNCTION {name}{head} IMMUTABLE LANGUAGE plpgsql AS $${body}$$; CREATE UNIQUE INDEX ON texts ({name}(s))")
+        query(db, "CREATE DATABASE casting")  # A cast counts for all functions of its database.
+        casting = c[1].connect(database="casting")
+        query(casting, f"""CREATE FUNCTION hour_of(t timestamptz) RETURNS int IMMUTABLE RETURN {LIMA_HOUR.format('t')};
+            CREATE CAST (timestamptz AS int) WITH FUNCTION hour_of;
+            CREATE TABLE hours (t timestamptz, hour int GENERATED ALWAYS AS (t::int) STORED); INSERT INTO hours VALUES ({NOON})""")
+        c.says(f"zones load {zone_data.make(f'{c[1].dir}/zones', '2099a', MOVED)}", 0)
+        await_that(lambda: query(casting, "SELECT hour FROM hours") == [(21,)], "the column follows its cast")
+        await_that(lambda: "SherdRebuild" not in c.sherd("status")[1], "the rebuild ends", interval=0.2)
+        same(query(db, "SELECT * FROM sherd_check('texts')"), [])
+
+
 def bad_data_is_refused():
     with Servers(1) as c:
         for form in ("slim", "fat"):
@@ -161,5 +187,5 @@ def bad_data_is_refused():
 
 if __name__ == "__main__":
     cases = (shipped_zones_mean_what_their_files_say, nodes_agree_and_change_together, a_running_statement_keeps_its_zones,
-             sealed_functions_follow, schedules_and_a_standby_follow, bad_data_is_refused)
+             sealed_functions_follow, schedules_and_a_standby_follow, hidden_uses_are_rebuilt, bad_data_is_refused)
     sys.exit(run_cases([(case.__name__, case) for case in cases if case.__name__ in sys.argv[1:] or len(sys.argv) == 1]))
