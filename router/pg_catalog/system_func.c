@@ -130,6 +130,13 @@ static struct status *fn_zero(struct call *q)
     return NULL;
 }
 
+static struct status *fn_client_encoding(struct call *q)
+{
+    struct session *s = q->x->env.session;
+    say(q, s != NULL ? session_setting(s, "client_encoding") : "UTF8");
+    return NULL;
+}
+
 static struct status *fn_utf8(struct call *q)
 {
     say(q, "UTF8");
@@ -797,7 +804,7 @@ static const struct {
     {"pg_blocking_pids", call_blocking_pids},
     {"pg_clear_attribute_stats", call_clear_attribute_stats},
     {"pg_clear_relation_stats", call_clear_relation_stats},
-    {"pg_client_encoding", fn_utf8},
+    {"pg_client_encoding", fn_client_encoding},
     {"pg_collation_is_visible", fn_true},
     {"pg_column_is_updatable", fn_column_is_updatable},
     {"pg_conf_load_time", fn_load_time},

@@ -282,8 +282,16 @@ FLOAT_PLAIN(fn_fround, rint(x))
 FLOAT_PLAIN(fn_ftrunc, trunc(x))
 FLOAT_PLAIN(fn_fsign, x > 0 ? 1 : x < 0 ? -1 : 0)
 FLOAT_PLAIN(fn_fcbrt, cbrt(x))
-FLOAT_PLAIN(fn_degrees, x / (M_PI / 180))
-FLOAT_PLAIN(fn_radians, x *(M_PI / 180))
+
+FUNC(fn_degrees)
+{
+    return put_f8(args[0].f / (M_PI / 180), isinf(args[0].f), args[0].f == 0, out);
+}
+
+FUNC(fn_radians)
+{
+    return put_f8(args[0].f * (M_PI / 180), isinf(args[0].f), args[0].f == 0, out);
+}
 FLOAT_PLAIN(fn_atan, atan(x))
 FLOAT_PLAIN(fn_tanh, tanh(x))
 FLOAT_PLAIN(fn_asinh, asinh(x))

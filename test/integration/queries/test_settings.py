@@ -261,6 +261,7 @@ def client_encoding(server: Server) -> None:
         wire.send((b"Q", b"SELECT '%s', convert_from('\\x%s', 'UTF8')\0" % (text, characters.encode().hex().encode())))
         expect(not said(wire.until(b"Z"), "ERROR"), f"{name} rejects what it has converted")
     wire = connect(server, client_encoding="WIN1252")
+    expect_text(wire.rows("SELECT pg_client_encoding()")[0][0], "WIN1252")
     for sql in b"SELECT '\x81'", b"SELECT chr(129)", b"SELECT chr(917569)":  # ICU converts the first two, and iconv drops the tag.
         wire.send((b"Q", sql + b"\0"))
         expect_text("".join(said(wire.until(b"Z"), "ERROR")), "22P05")

@@ -8,6 +8,7 @@
 #include "pgwire.h"
 #include "router/forward.h"
 #include "router/router.h"
+#include "session/bound_portals.h"
 #include "session/retry/blocked.h"
 #include "session/row_binding.h"
 #include "session/settings/setting_warnings.h"
@@ -832,4 +833,9 @@ int session_postgres_version(struct session *s)
 {
     (void)s;
     return 15;
+}
+
+struct status *bound_portals_pause(struct fiber *, struct session *)
+{
+    return NULL;
 }

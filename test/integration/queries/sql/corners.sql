@@ -57,6 +57,9 @@ SELECT 'b' ~ 'b{1,x}'
 SELECT 'b' ~ 'b{1'
 SELECT 'b' ~ 'b{1,2}', '{x' ~ '{x', '((' ~ '\({2}', '{1' ~ '\{1'
 SELECT money(sqrt(2))
+SELECT degrees(1e308::float8)
+SELECT radians(5e-324::float8)
+SELECT degrees(0), radians(0), degrees('Infinity'), radians('NaN')
 SELECT uuid(1)
 SELECT daterange(NULL, '5874897-12-31', '[]')
 SELECT daterange(NULL, '5874897-12-30', '[]'), daterange(NULL, 'infinity', '[]')
