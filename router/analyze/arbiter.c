@@ -95,12 +95,18 @@ static bool is_spare_copy(const Sherd__V1__TableDesc *t, const Sherd__V1__IndexD
 
 static struct status *refuse_later(const Sherd__V1__TableDesc *t, const Sherd__V1__IndexDesc *ix)
 {
+    if (ix->replaces_oid != 0 && ix->deferral != index_original(t, ix)->deferral) { /* a guard */
+        const char *name = index_original(t, ix)->name;
+        struct status *st = status_sql(
+            INVALID, "55000", "ON CONFLICT cannot use index \"%s\" until it has been rebuilt", name);
+        return status_about_table(status_hint(st, "See sherd status."), t, NULL, name);
+    }
     return ix->deferral == SHERD__V1__DEFERRAL__DEFERRAL_NEVER
                ? NULL
                : status_about_table(status_sql(INVALID, "55000",
                                          "ON CONFLICT does not support deferrable unique "
                                          "constraints/exclusion constraints as arbiters"),
-                              t, NULL, ix->name);
+                              t, NULL, index_original(t, ix)->name);
 }
 
 /* Of two elements with the same ordinal. An index may have both `name` and (name COLLATE "C"). */

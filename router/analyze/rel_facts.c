@@ -351,7 +351,7 @@ static bool fixes_key(const struct rel *filter, const Sherd__V1__IndexDesc *ix)
 {
     const struct rel *t = filter->left;
     bool does = (ix->unique || ix->primary) && ix->where_sql[0] == '\0' &&
-                !status_consume(index_keys_check(ix));
+                ix->spatial_libraries[0] == '\0' && !status_consume(index_keys_check(ix));
     for (size_t k = 0; k < ix->n_columns && does; k++) {
         uint32_t ordinal = ix->columns[k]->ordinal;
         does = false;

@@ -18,6 +18,7 @@
 #include "metadata/bases.h"
 #include "metadata/placement.h"
 #include "sql/renumber.h"
+#include "sql/spatial/index.h"
 #include "stats/known.h"
 
 enum {
@@ -38,7 +39,11 @@ const char *branch_copy_reason(const Sherd__V1__TableDesc *t)
         }
     }
     for (size_t i = 0; i < t->n_indexes; i++) {
-        if (!index_is_abandoned(t->indexes[i]) && status_consume(index_keys_check(t->indexes[i]))) {
+        const Sherd__V1__IndexDesc *ix = t->indexes[i];
+        bool has_other_libraries = ix->spatial_libraries[0] != '\0' &&
+                                   strcmp(ix->spatial_libraries, SPATIAL_LIBRARIES) != 0;
+        if (!index_is_abandoned(ix) &&
+            (has_other_libraries || status_consume(index_keys_check(ix)))) {
             return "One of its indexes was built with another version of ICU, libstemmer, GEOS or "
                    "PROJ.";
         }

@@ -310,6 +310,7 @@ struct status *unique_violation(const struct type_io *io, const Sherd__V1__Table
                                 const Sherd__V1__IndexDesc *ix, const struct datum *row)
 {
     struct buf key = {0};
+    ix = index_original(t, ix);
     index_put_key(&key, io, t, ix, row);
     struct status *st = status_sql(
         CONSTRAINT, "23505", "duplicate key value violates unique constraint \"%s\"", ix->name);

@@ -82,21 +82,37 @@ static struct status *conclude(const struct step *s, const char *problem)
 
 /* ---- columns, constraints and partition keys ---- */
 
+static const char *const column_problems[] = {
+    [OBSTACLE_ROWS] = "the values of some rows would violate a constraint, or cannot be computed",
+    [OBSTACLE_REFERENCE] =
+        "values would change that a foreign key refers to. In one transaction, drop that key and "
+        "give the referring rows the new values. Add the key again after the rebuild",
+    [OBSTACLE_SETTINGS] = "a function of a generated column depends on the session. Run ALTER "
+                          "FUNCTION ... SET TimeZone, or SET DateStyle, with the value that your "
+                          "sessions use",
+};
+
 static struct status *mend_column(struct step *s)
 {
-    bool has_failed = false;
+    enum column_obstacle obstacle = OBSTACLE_NONE;
     if (s->o.kind != RULED_COLUMN || !ruled_is_marked(s->o)) {
         return NULL;
     }
+    const char *known = ruled_problem(s->o);
+    bool was_held_up = known != NULL && strcmp(known, column_problems[OBSTACLE_ROWS]) != 0;
     if (s->o.column->generated_sql[0] != '\0') {
-        TRY(rebuild_column(s->d, s->t, s->o.column, &has_failed));
+        TRY(rebuild_column(s->d, s->t, s->o.column, !was_held_up, &obstacle));
     }
-    if (!has_failed && s->o.column->domain != 0) {
-        TRY(rebuild_verify(s->d, s->t, s->o, &has_failed));
+    /* Its unique keys have been rebuilt from the old values. Without a problem, it gets them marked again. */
+    if (was_held_up && obstacle == OBSTACLE_ROWS) {
+        TRY(marking_end(s->d->f, s->d->router, result_of(s, NULL, true)));
+        return status_new(CONFLICT, "the work on the column begins again");
     }
-    return conclude(
-        s, has_failed ? "the values of some rows would violate a constraint, or cannot be computed"
-                      : NULL);
+    bool is_violated = false;
+    if (obstacle == OBSTACLE_NONE && s->o.column->domain != 0) {
+        TRY(rebuild_verify(s->d, s->t, s->o, &is_violated));
+    }
+    return conclude(s, column_problems[is_violated ? OBSTACLE_ROWS : obstacle]);
 }
 
 /* Its bounds were sorted by their bytes, and could overlap in the order of the collation. */

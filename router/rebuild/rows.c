@@ -1,11 +1,15 @@
 /* See rows.h. */
 #include "rebuild/rows.h"
 
+#include "analyze/routine/index_code.h"
 #include "catalog/acl.h"
+#include "catalog/definition.h"
 #include "catalog/names.h"
 #include "catalog/partition.h"
 #include "jobs/retry.h"
 #include "session/internal.h"
+
+#include <strings.h>
 
 enum { UPDATE_ROWS = 500 };
 
@@ -35,13 +39,56 @@ static struct status *own_session_open(struct ddl *d, const Sherd__V1__TableDesc
     return NULL;
 }
 
-/* The bodies of users' functions find their names in the table's schema and in public. */
+/* What ALTER DATABASE has stored, followed by a comma; or "". */
+static const char *stored_path(struct ddl *d, uint32_t database_id)
+{
+    static const char prefix[] = "search_path=";
+    const Sherd__V1__AccessDesc *x =
+        catalog_access(d->catalog, (struct access_id){ACL_SETTINGS, 0, 0, database_id});
+    for (size_t i = 0; x != NULL && i < x->n_settings; i++) {
+        const char *setting = x->settings[i];
+        if (strncasecmp(setting, prefix, strlen(prefix)) == 0 && setting[strlen(prefix)] != '\0') {
+            return arena_printf(d->a, "%s, ", setting + strlen(prefix));
+        }
+    }
+    return "";
+}
+
+static const char *with_schema(struct ddl *d, const char *path, uint32_t schema_id)
+{
+    return arena_printf(d->a, "%s%s, ", path, quoted(d, schema_name(d->catalog, schema_id)));
+}
+
+static const char *with_schemas_of_calls(struct ddl *d, const char *path, const char *sql)
+{
+    struct id_scanner scanner = {.sql = sql};
+    struct id_token token;
+    while (id_scanner_next(&scanner, &token)) {
+        const Sherd__V1__RoutineDesc *routine =
+            token.class == OBJECT_ROUTINE ? catalog_routine_by_id(d->catalog, token.oid) : NULL;
+        path = routine != NULL ? with_schema(d, path, routine->schema_id) : path;
+    }
+    return path;
+}
+
+/* The bodies of users' functions find their names on the database's path, then in the schemas of the table
+ * and of the functions that it calls, and then in public. */
 static struct status *use_path_of(struct ddl *d, const struct own_session *s,
                                   const Sherd__V1__TableDesc *t)
 {
-    return internal_script(d->f, s->in,
-                           arena_printf(d->a, "SET search_path = pg_catalog, %s, public",
-                                        quoted(d, schema_name(d->catalog, t->schema_id))));
+    const char *path = with_schema(d, stored_path(d, t->database_id), t->schema_id);
+    for (size_t i = 0; i < t->n_columns; i++) {
+        path = with_schemas_of_calls(d, path, t->columns[i]->generated_sql);
+    }
+    for (size_t i = 0; i < t->n_constraints; i++) {
+        path = with_schemas_of_calls(d, path, t->constraints[i]->check_sql);
+    }
+    struct internal_result none;
+    return internal_run(
+        d->f, s->in,
+        INTERNAL_SQL("SELECT pg_catalog.set_config('search_path', $1, false)",
+                     internal_text(arena_printf(d->a, "pg_catalog, %spublic", path))),
+        d->a, &none);
 }
 
 /* ---- generated columns ---- */
@@ -52,7 +99,10 @@ struct column_pass {
     uint32_t owner;
     size_t width;       /* of the primary key, in columns */
     const char *update; /* Its parameters are the first and the last key of a batch. */
-    bool has_failed;
+    /* With a list of keys, it finds a row for which a user's function gives another value. NULL: none is called. */
+    const char *probe;
+    bool skips_rows;
+    enum column_obstacle obstacle;
 };
 
 static const char *parameters(struct arena *a, size_t first, size_t count)
@@ -62,6 +112,72 @@ static const char *parameters(struct arena *a, size_t first, size_t count)
         list = arena_printf(a, "%s, $%zu", list, first + i);
     }
     return list;
+}
+
+static bool has_stopped(const struct column_pass *p)
+{
+    return p->obstacle != OBSTACLE_NONE && (p->obstacle != OBSTACLE_ROWS || !p->skips_rows);
+}
+
+static bool is_of_rows(const struct status *st)
+{
+    return st != NULL && (strncmp(st->sqlstate, "22", 2) == 0 ||
+                          strncmp(st->sqlstate, "23", 2) == 0 || st->sqlstate[0] == 'P');
+}
+
+/* A function may read the session's settings although it is declared IMMUTABLE. The old values may then be
+ * right. Every other zone lies between these two. */
+static struct status *probe_settings(struct column_pass *p, struct internal_statement probe,
+                                     struct arena *a)
+{
+    static const char *const settings[] = {
+        "SET LOCAL TimeZone = 14", "SET LOCAL TimeZone = -12; SET LOCAL DateStyle = 'SQL, DMY'"};
+    for (size_t i = 0; i < sizeof(settings) / sizeof(*settings) && !has_stopped(p); i++) {
+        struct internal_result found;
+        TRY(internal_script(p->d->f, p->session.in, settings[i]));
+        struct status *st = internal_run(p->d->f, p->session.in, probe, a, &found);
+        TRY(is_of_rows(st) ? NULL : st);
+        if (status_consume(st) || found.row_count > 0) {
+            p->obstacle = OBSTACLE_SETTINGS;
+        }
+    }
+    return NULL;
+}
+
+static struct internal_statement probe_of(const struct column_pass *p,
+                                          const struct internal_result *keys, struct arena *a)
+{
+    SCOPED_BUF(list);
+    for (size_t i = 0; i < keys->row_count; i++) {
+        buf_printf(&list, "%s(%s)", i > 0 ? ", " : "", parameters(a, 1 + (i * p->width), p->width));
+    }
+    return (struct internal_statement){
+        .sql = arena_printf(a, "%s (%.*s)", p->probe, (int)list.len, (const char *)list.data),
+        .params = keys->values,
+        .param_count = keys->row_count * p->width,
+        .role = p->owner};
+}
+
+static struct status *run_update(struct column_pass *p, struct internal_statement update,
+                                 struct arena *a)
+{
+    struct fiber *f = p->d->f;
+    struct internal *in = p->session.in;
+    struct internal_result changed;
+    if (p->probe == NULL) {
+        return internal_run(f, in, update, a, &changed);
+    }
+    TRY(internal_script(f, in, "BEGIN"));
+    struct status *st = internal_run(f, in, update, a, &changed);
+    if (st == NULL && changed.is_cut) {
+        st = status_new(LIMIT, "the keys of a batch exceed the memory limit");
+    } else if (st == NULL && changed.row_count > 0) {
+        st = probe_settings(p, probe_of(p, &changed, a), a);
+    }
+    struct status *ended =
+        internal_script(f, in, st == NULL && !has_stopped(p) ? "COMMIT" : "ROLLBACK");
+    status_free(ended != NULL ? st : NULL);
+    return ended != NULL ? ended : st;
 }
 
 /* A batch that fails is halved until the failing rows are alone. */
@@ -79,17 +195,17 @@ static struct status *update_batch(struct column_pass *p, const struct internal_
                                         .param_count = 2 * p->width,
                                         .role = p->owner,
                                         .skips_statement_triggers = true};
-    struct internal_result none;
-    struct status *st = internal_run(p->d->f, p->session.in, update, a, &none);
-    bool is_of_rows = st != NULL && (strncmp(st->sqlstate, "22", 2) == 0 ||
-                                     strncmp(st->sqlstate, "23", 2) == 0 || st->sqlstate[0] == 'P');
-    if (!is_of_rows) {
+    struct status *st = has_stopped(p) ? NULL : run_update(p, update, a);
+    if (!is_of_rows(st)) {
         return st;
     }
     status_free(st);
-    p->has_failed |= count == 1;
-    TRY(count > 1 ? update_batch(p, keys, count / 2) : NULL);
-    return count > 1 ? update_batch(p, keys + (count / 2 * p->width), count - (count / 2)) : NULL;
+    if (count == 1) {
+        p->obstacle = OBSTACLE_ROWS;
+        return NULL;
+    }
+    TRY(update_batch(p, keys, count / 2));
+    return update_batch(p, keys + (count / 2 * p->width), count - (count / 2));
 }
 
 /* Texts are compared, since not every type has an equality, and equal values may still differ. */
@@ -114,12 +230,82 @@ static struct status *differs_sql(const struct column_pass *p, const Sherd__V1__
     return NULL;
 }
 
+static bool refers_to(const Sherd__V1__TableDesc *child, const Sherd__V1__TableDesc *t,
+                      const char *column)
+{
+    bool does = false;
+    for (size_t i = 0; child != NULL && i < child->n_constraints; i++) {
+        const Sherd__V1__ConstraintDesc *key = child->constraints[i];
+        for (size_t k = 0; key->ref_table_id == t->id && k < key->n_ref_ordinals; k++) {
+            does |= strcmp(t->columns[key->ref_ordinals[k]]->name, column) == 0;
+        }
+    }
+    return does;
+}
+
+static bool is_referenced(const struct catalog *c, const Sherd__V1__TableDesc *t,
+                          const char *column)
+{
+    bool is = false;
+    for (; t != NULL; t = partition_parent(c, t)) {
+        is |= refers_to(t, t, column);
+        for (size_t i = 0; i < t->n_referenced_by; i++) {
+            is |= refers_to(catalog_table_by_id(c, t->referenced_by[i]), t, column);
+        }
+    }
+    return is;
+}
+
+/* An UPDATE computes all generated columns of its row, so all of them count. Each condition holds where one
+ * of its columns differs. It is NULL if it has no columns. */
+struct hazards {
+    const char *of_references, *of_routines;
+};
+
+static const char *either(struct arena *a, const char *first, const char *second)
+{
+    return first != NULL ? arena_printf(a, "%s OR %s", first, second) : second;
+}
+
+static struct status *find_hazards(const struct column_pass *p, const Sherd__V1__TableDesc *t,
+                                   struct hazards *out)
+{
+    for (size_t i = 0; i < t->n_columns; i++) {
+        const Sherd__V1__ColumnDesc *c = t->columns[i];
+        const char *differs = NULL;
+        if (c->generated_sql[0] == '\0' || c->dropped || c->is_virtual) {
+            continue;
+        }
+        TRY(differs_sql(p, t, c, &differs));
+        if (is_referenced(p->d->catalog, t, c->name)) {
+            out->of_references = either(p->d->a, out->of_references, differs);
+        }
+        if (text_calls_routine(c->generated_sql)) {
+            out->of_routines = either(p->d->a, out->of_routines, differs);
+        }
+    }
+    return NULL;
+}
+
+/* The key's action could erase the referring values, and without one they could come to mean another row. */
+static struct status *probe_references(struct column_pass *p, const char *table,
+                                       const char *differs)
+{
+    struct internal_result found;
+    struct internal_statement find = {
+        .sql = arena_printf(p->d->a, "SELECT 1 FROM ONLY %s WHERE %s LIMIT 1", table, differs),
+        .role = p->owner};
+    TRY(internal_run(p->d->f, p->session.in, find, p->d->a, &found));
+    p->obstacle = found.row_count > 0 ? OBSTACLE_REFERENCE : OBSTACLE_NONE;
+    return NULL;
+}
+
 static struct status *update_all(struct column_pass *p, const char *table, const char *key)
 {
     SCOPED_ARENA(behind); /* holds the last key of the batch before */
     struct internal_statement find = {.role = p->owner};
     const char *select = arena_printf(p->d->a, "SELECT %s FROM ONLY %s", key, table);
-    for (;;) {
+    while (!has_stopped(p)) {
         SCOPED_ARENA(a);
         struct internal_result found;
         find.sql = arena_printf(
@@ -141,16 +327,23 @@ static struct status *update_all(struct column_pass *p, const char *table, const
         find.params = last;
         find.param_count = p->width;
     }
+    return NULL;
 }
 
 struct status *rebuild_column(struct ddl *d, const Sherd__V1__TableDesc *t,
-                              const Sherd__V1__ColumnDesc *c, bool *out_has_failed)
+                              const Sherd__V1__ColumnDesc *c, bool skips_rows,
+                              enum column_obstacle *out)
 {
     const Sherd__V1__IndexDesc *primary = t->indexes[0];
     struct own_session s SCOPED(own_session_close) = {0};
     TRY(own_session_open(d, t, &s));
-    struct column_pass p = {
-        .d = d, .session = s, .owner = OWNER_OF(d->catalog, t), .width = primary->n_columns};
+    struct column_pass p = {.d = d,
+                            .session = s,
+                            .owner = OWNER_OF(d->catalog, t),
+                            .width = primary->n_columns,
+                            .skips_rows = skips_rows};
+    struct hazards hazards = {0};
+    TRY(find_hazards(&p, t, &hazards));
     const char *differs = NULL;
     TRY(differs_sql(&p, t, c, &differs));
     TRY(use_path_of(d, &s, t));
@@ -159,12 +352,19 @@ struct status *rebuild_column(struct ddl *d, const Sherd__V1__TableDesc *t,
         key = arena_printf(d->a, "%s%s%s", key, i > 0 ? ", " : "",
                            quoted(d, t->columns[primary->columns[i]->ordinal]->name));
     }
-    p.update = arena_printf(
-        d->a, "UPDATE ONLY %s SET %s = DEFAULT WHERE (%s) >= (%s) AND (%s) <= (%s) AND %s", table,
-        quoted(d, c->name), key, parameters(d->a, 1, p.width), key,
-        parameters(d->a, 1 + p.width, p.width), differs);
+    const char *batch =
+        arena_printf(d->a, "(%s) >= (%s) AND (%s) <= (%s)", key, parameters(d->a, 1, p.width), key,
+                     parameters(d->a, 1 + p.width, p.width));
+    p.update = arena_printf(d->a, "UPDATE ONLY %s SET %s = DEFAULT WHERE %s AND %s", table,
+                            quoted(d, c->name), batch, differs);
+    if (hazards.of_routines != NULL) {
+        p.update = arena_printf(d->a, "%s RETURNING %s", p.update, key);
+        p.probe = arena_printf(d->a, "SELECT 1 FROM ONLY %s WHERE (%s) AND (%s) IN", table,
+                               hazards.of_routines, key);
+    }
+    TRY(hazards.of_references != NULL ? probe_references(&p, table, hazards.of_references) : NULL);
     TRY(update_all(&p, table, key));
-    *out_has_failed = p.has_failed;
+    *out = p.obstacle;
     /* The statements went by names, which another table or column may have taken. */
     SCOPED_CATALOG(now, d->router);
     const Sherd__V1__TableDesc *is = catalog_table_by_id(now, t->id);

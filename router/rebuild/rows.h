@@ -5,10 +5,17 @@
 #include "catalog/derived/rule_marks.h"
 #include "ddl/ddl.h"
 
-/* Computes a generated column again where its value differs. It passes over the rows that refuse the new value. */
+/* Why rows keep their old values. */
+enum column_obstacle {
+    OBSTACLE_NONE,
+    OBSTACLE_ROWS,      /* Some rows refuse the new value. */
+    OBSTACLE_REFERENCE, /* A value that a foreign key refers to would change. */
+    OBSTACLE_SETTINGS,  /* A user's function gives other results in other sessions. */
+};
+/* Computes a generated column again where its value differs. With `skips_rows`, it goes on after OBSTACLE_ROWS. */
 struct status *rebuild_column(struct ddl *d, const Sherd__V1__TableDesc *t,
-                              const Sherd__V1__ColumnDesc *c,
-                              bool *out_has_failed) STATUS_MUST_CHECK;
+                              const Sherd__V1__ColumnDesc *c, bool skips_rows,
+                              enum column_obstacle *out) STATUS_MUST_CHECK;
 /* Whether sherd_check() finds rows that violate the object. An index needs a complete copy for that. */
 struct status *rebuild_verify(struct ddl *d, const Sherd__V1__TableDesc *t, struct ruled o,
                               bool *out_is_violated) STATUS_MUST_CHECK;

@@ -22,6 +22,7 @@ struct rules_watch {
     struct node *node;
     struct fiber *fiber;
     struct gate fiber_gone;
+    struct status *failure; /* of the last try */
 };
 
 static bool is_first_router(const struct node *n, const Sherd__V1__MetaStatusReply *r)
@@ -82,8 +83,9 @@ static void watch(struct fiber *f, void *arg)
         rest_ns = ms_to_ns(st != NULL ? RETRY_MS : BUSY_MS);
         if (st != NULL) {
             LOGI("rebuild", "could not begin the rebuild under new rules yet: %s", st->message);
-            status_free(st);
         }
+        status_free(w->failure);
+        w->failure = st;
     }
     w->fiber = NULL;
     gate_open(&w->fiber_gone);
@@ -104,7 +106,17 @@ void rules_watch_stop(struct fiber *f, struct rules_watch *w)
         fiber_cancel(w->fiber);
         status_free(gate_wait(f, &w->fiber_gone));
     }
+    status_free(w->failure);
     mem_free(w);
+}
+
+void rules_watch_judge(const struct rules_watch *w, struct diagnosis *l)
+{
+    if (w != NULL && w->failure != NULL && w->node->router != NULL &&
+        rules_switch_is_due(w->node->router)) {
+        diagnosis_add(l, CONDITION_REBUILD_PENDING, "the switch to new rules is waiting: %s",
+                      w->failure->message);
+    }
 }
 
 void rules_judge(const struct node *n, struct diagnosis *l)

@@ -100,6 +100,7 @@ Sherd__V1__NodeHealth *verdict_report(struct node *n, struct arena *a)
     struct diagnosis l = {.arena = a};
     self_check_judge(n->verdict->self_check, n, &l);
     damaged_files_judge(n, &l);
+    rules_watch_judge(n->verdict->rules, &l);
     shared_keys_judge(&n->verdict->keys, n, &l);
     pair_judge_keys(&n->verdict->keys, n, &l);
     const struct buf *missing = &n->verdict->missing_tables;

@@ -35,6 +35,8 @@ void records_judge(struct node *n, Sherd__V1__MetaStatusReply *r, struct diagnos
 struct rules_watch; /* It starts the switch and the rebuilds of router/rules.h. */
 struct rules_watch *rules_watch_start(struct node *n);
 void rules_watch_stop(struct fiber *f, struct rules_watch *w);
+/* Reports why the switch fails, on the node that tries it. */
+void rules_watch_judge(const struct rules_watch *w, struct diagnosis *l);
 void rules_judge(const struct node *n, struct diagnosis *l);
 
 /* ---- self_check.c ---- */

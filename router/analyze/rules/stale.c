@@ -11,6 +11,7 @@
 #include "sql/datetime.h"
 #include "sql/numeric/exact_math.h"
 #include "sql/search.h"
+#include "sql/spatial/index.h"
 #include "sql/spatial/versions.h"
 #include "uses.h"
 
@@ -127,6 +128,23 @@ static bool has_old_text_rules(struct fiber *f, const struct plan_env *env,
     }
 }
 
+/* The releases before the rule set had other versions of GEOS. Only an index tells which one it was built with. */
+static bool has_other_geos(const struct catalog *c, const Sherd__V1__TableDesc *t, struct ruled o)
+{
+    bool may;
+    if (o.kind == RULED_INDEX && o.index->spatial_libraries[0] != '\0') {
+        may = strcmp(o.index->spatial_libraries, SPATIAL_LIBRARIES) != 0;
+    } else {
+        may = c != NULL && catalog_rule_set(c) == NULL && o.kind != RULED_CHECK &&
+              has_expression(t, o);
+    }
+    if (!may || c == NULL) {
+        return may;
+    }
+    SCOPED_ARENA(a);
+    return (rule_uses_of(c, catalog_zones(c), a, t, o).rules & RULE_BIT(RULE_GEOS)) != 0;
+}
+
 bool ruled_is_old_primary_key(const struct catalog *c, const Sherd__V1__TableDesc *t,
                               struct ruled o)
 {
@@ -141,7 +159,7 @@ bool ruled_is_stale(struct fiber *f, const struct plan_env *env, const Sherd__V1
                     struct ruled o)
 {
     const struct catalog *c = env->catalog;
-    if (ruled_is_marked(o) ||
+    if (ruled_is_marked(o) || has_other_geos(c, t, o) ||
         (o.kind == RULED_INDEX && status_consume(index_keys_check(o.index)))) {
         return true;
     }
@@ -312,9 +330,10 @@ static struct status *refusal(const struct plan_env *env, uint32_t written_id,
                                                 : "Copy its rows into a new table";
     struct status *st =
         o.kind == RULED_INDEX && !ruled_is_marked(o) ? index_keys_check(o.index) : NULL;
-    st = st != NULL
-             ? st
-             : status_sql(INVALID, "55000", "%s was built under other rules", ruled_text(a, t, o));
+    bool is_of_geos = has_other_geos(env->catalog, t, o);
+    st = st != NULL ? st
+                    : status_sql(INVALID, "55000", "%s was built %s", ruled_text(a, t, o),
+                                 is_of_geos ? "with another version of GEOS" : "under other rules");
     if (ruled_problem(o) != NULL) {
         st = status_detail(st, "It cannot be rebuilt, because %s.", ruled_problem(o));
         return status_hint(st, "See sherd status.");
@@ -324,7 +343,9 @@ static struct status *refusal(const struct plan_env *env, uint32_t written_id,
     }
     if (env->router == NULL ||
         !version_has(meta_version(router_meta(env->router)), FEATURE_RULE_SETS)) {
-        return status_hint(st, "%s, or run sherd upgrade finish.", step);
+        return is_of_geos ? status_hint(st, "Write through a node of the earlier release, or "
+                                            "upgrade all nodes and run sherd upgrade finish.")
+                          : status_hint(st, "%s, or run sherd upgrade finish.", step);
     }
     if (env->lookups != NULL) {
         env->lookups->locked_table = written_id;
@@ -353,8 +374,10 @@ static bool is_in_the_way(struct fiber *f, const struct plan_env *env,
         is_at_risk = !is_marked || (index_is_constraining(o.index) && o.index->replaces_oid == 0 &&
                                     index_stand_in(t, o.index) == NULL);
     } else if (o.kind == RULED_COLUMN && o.column->generated_sql[0] != '\0') {
-        is_at_risk = is_in_constraint(t, o.id) &&
-                     (ruled_problem(o) == NULL || index_reads_column(t, t->indexes[0], o.id));
+        is_at_risk = is_in_constraint(
+            t, o.id); /* A new value would not meet its equal among the old ones. */
+        may_mend |= write == RULES_WRITE_DELETE && env->catalog != NULL &&
+                    catalog_rule_set(env->catalog) == NULL;
     }
     return is_at_risk && !may_mend && !(is_marked && write == RULES_WRITE_RECOMPUTE) &&
            ruled_is_stale(f, env, t, o);

@@ -3,7 +3,7 @@
 
 #include "sql/collator.h"
 #include "sql/search.h"
-#include "sql/spatial/index.h"
+#include "sql/spatial/versions.h"
 
 #include <stdio.h>
 
@@ -182,8 +182,10 @@ struct status *index_keys_check(const Sherd__V1__IndexDesc *ix)
     if (ix->stemmer[0] != '\0' && strcmp(ix->stemmer, stemmer_fingerprint()) != 0) {
         return other_library(ix, "the stemmer ", ix->stemmer, stemmer_fingerprint());
     }
-    if (ix->spatial_libraries[0] != '\0' && strcmp(ix->spatial_libraries, SPATIAL_LIBRARIES) != 0) {
-        return other_library(ix, "", ix->spatial_libraries, SPATIAL_LIBRARIES);
+    /* The field also names GEOS, which the index may not call. That is for ruled_is_stale(). */
+    const char *proj = strstr(ix->spatial_libraries, "PROJ ");
+    if (proj != NULL && strcmp(proj + strlen("PROJ "), spatial_proj_version()) != 0) {
+        return other_library(ix, "PROJ ", proj + strlen("PROJ "), spatial_proj_version());
     }
     for (size_t i = 0; i < ix->n_columns; i++) {
         const Sherd__V1__IndexColumn *c = ix->columns[i];

@@ -16,7 +16,7 @@
 enum {
     /* Statements queue behind the lock, so work that nobody has asked for gives way soon. */
     PATIENCE_MS = 1000,
-    OPERATOR_PATIENCE_MS = 10000,
+    OPERATOR_TRIES = 5, /* with a rest of PATIENCE_MS after each, in which the queues run empty */
     SWITCH_TRIES_MAX = 20,
 };
 
@@ -181,6 +181,27 @@ static bool shipped_zones_are_due(const struct catalog *c)
             !status_consume(zone_set_check(zones_shipped(), catalog_zones(c), version)));
 }
 
+static bool is_lock_timeout(const struct status *st)
+{
+    return st != NULL && strcmp(st->sqlstate, "55P03") == 0;
+}
+
+static struct status *mark_for_switch(struct ddl *d, const Sherd__V1__TableDesc *t)
+{
+    const Sherd__V1__DatabaseDesc *db = catalog_database_by_id(d->catalog, t->database_id);
+    const char *name =
+        arena_printf(d->a, "table %s in database \"%s\"", qualified(d, t->schema_id, t->name),
+                     db != NULL ? db->name : "");
+    struct status *st = mark_table(d, t);
+    if (!is_lock_timeout(st)) {
+        return st;
+    }
+    status_free(st);
+    return status_hint(status_sql(UNAVAILABLE, "55P03",
+                                  "could not lock %s, because an open transaction uses it", name),
+                       "Find it in pg_stat_activity, and end it.");
+}
+
 /* What a statement stores meanwhile records the old zones, and is marked by a later rules_advance().
  * The work on marked objects begins again, since it has followed the old zones. */
 static struct status *switch_zones(struct ddl *d, const void *arg)
@@ -196,7 +217,7 @@ static struct status *switch_zones(struct ddl *d, const void *arg)
     for (int i = 0; i < all.n; i++) {
         const Sherd__V1__TableDesc *t = catalog_table_by_id(d->catalog, all.v[i]->id);
         if (t != NULL && (marking_has_begun(t) || needs_marks(d, t))) {
-            TRY(mark_table(d, t));
+            TRY(mark_for_switch(d, t));
         }
         TRY(turn_share(d->f));
     }
@@ -206,11 +227,10 @@ static struct status *switch_zones(struct ddl *d, const void *arg)
 static struct status *run_switch(struct fiber *f, struct router *r, struct zones_wish wish)
 {
     TRY(version_need(meta_version(r->meta), FEATURE_RULE_SETS));
-    uint64_t patience_ms = wish.is_automatic ? PATIENCE_MS : OPERATOR_PATIENCE_MS;
-    struct status *st = in_schema_change(f, r, patience_ms, switch_zones, &wish);
+    struct status *st = in_schema_change(f, r, PATIENCE_MS, switch_zones, &wish);
     for (int tries = 1; tries < SWITCH_TRIES_MAX && status_is(st, STATUS_CONFLICT); tries++) {
         status_free(st);
-        st = in_schema_change(f, r, patience_ms, switch_zones, &wish);
+        st = in_schema_change(f, r, PATIENCE_MS, switch_zones, &wish);
     }
     TRY(st);
     rules_resume(r);
@@ -219,7 +239,14 @@ static struct status *run_switch(struct fiber *f, struct router *r, struct zones
 
 struct status *rules_switch(struct fiber *f, struct router *r, struct slice packed_zones)
 {
-    return run_switch(f, r, (struct zones_wish){.packed = packed_zones});
+    struct zones_wish wish = {.packed = packed_zones};
+    struct status *st = run_switch(f, r, wish);
+    for (int tries = 1; tries < OPERATOR_TRIES && is_lock_timeout(st); tries++) {
+        status_free(st);
+        TRY(fiber_sleep(f, ms_to_ns(PATIENCE_MS)));
+        st = run_switch(f, r, wish);
+    }
+    return st;
 }
 
 /* ---- without being asked ---- */
@@ -228,6 +255,12 @@ static bool may_work(struct router *r)
 {
     return site_is_writable(r) && !r->is_closing &&
            version_has(meta_version(r->meta), FEATURE_RULE_SETS);
+}
+
+bool rules_switch_is_due(struct router *r)
+{
+    SCOPED_CATALOG(c, r);
+    return may_work(r) && shipped_zones_are_due(c);
 }
 
 bool rules_have_work(struct fiber *f, struct router *r)

@@ -10,7 +10,6 @@
 #include "base/check.h"
 #include "base/scoped.h"
 #include "catalog/partition.h"
-#include "catalog/derived/rule_marks.h"
 #include "deferred_detach.h"
 #include "exclusion.h"
 #include "row_trail.h"
@@ -418,7 +417,7 @@ static struct status *count_keys(struct judge *j, struct arena *a, const struct 
         buf_deinit(&key);
         TRY(st);
         if (!is_first) {
-            return unique_violation(j->r.x->env.io, t, index_original(t, j->index), row);
+            return unique_violation(j->r.x->env.io, t, j->index, row);
         }
     }
     return NULL;

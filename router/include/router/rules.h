@@ -12,6 +12,8 @@ struct router;
 struct status *rules_switch(struct fiber *f, struct router *r,
                             struct slice packed_zones) STATUS_MUST_CHECK;
 
+/* Whether the cluster has yet to switch to the release's zones. It does not park. */
+bool rules_switch_is_due(struct router *r);
 /* Whether rules_advance() has anything to do. It reads all descriptors, and may yield. */
 bool rules_have_work(struct fiber *f, struct router *r);
 /* Switches to the release's zones if the cluster has none or older ones, and requests the job of each table

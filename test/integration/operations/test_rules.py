@@ -29,6 +29,7 @@ def error_of(conn, sql):
     try:
         query(conn, sql)
     except psycopg2.Error as e:
+        expect("sherd_rebuild" not in f"{e} {e.diag.constraint_name}" and "deferrable" not in str(e), f"it is about a copy: {e}")
         return e.pgcode
     return None
 
@@ -148,6 +149,7 @@ def rows_in_the_way():
         same(error_of(db, f"INSERT INTO bookings VALUES (3, 8, {MORNING}), (4, 8, {EVENING})"), "23505")
         query(db, f"INSERT INTO bookings VALUES (3, 8, {MORNING})")
         same(error_of(db, "UPDATE bookings SET room = 8 WHERE id = 2"), "23505")
+        same(error_of(db, f"INSERT INTO bookings VALUES (4, 8, {MORNING}) ON CONFLICT (room, {DAY}) DO NOTHING"), "55000")
 
         query(db, "UPDATE bookings SET room = 9 WHERE id = 2; DELETE FROM stays WHERE id = 2; DELETE FROM calls")
         query(db, "UPDATE shifts SET at = at + interval '1 day' WHERE id = 2; UPDATE events SET at = at")
@@ -156,6 +158,40 @@ def rows_in_the_way():
         query(db, f"INSERT INTO bookings VALUES (5, 9, {EVENING}) ON CONFLICT (room, {DAY}) DO NOTHING")
         same(query(db, "SELECT count(*) FROM bookings"), [(3,)])
         expect("before" not in str(query(db, f"EXPLAIN SELECT FROM events WHERE {DAY} = '2020-01-16'")), "it does not prune again")
+
+
+def columns_that_must_wait():
+    """The job leaves values alone that a foreign key refers to, or that depend on the session. No duplicate gets in."""
+    with Servers(1) as c:
+        db = c.connect()
+        day = f"id int PRIMARY KEY, at timestamptz, day date GENERATED ALWAYS AS {DAY} STORED UNIQUE"
+        query(db, f"""
+            CREATE TABLE days ({day}); INSERT INTO days SELECT i, {EVENING} + i * interval '24 h' FROM generate_series(0, 29) i;
+            CREATE TABLE notes (day date CONSTRAINT of_day REFERENCES days (day) ON UPDATE SET NULL);
+            INSERT INTO notes VALUES ('2020-01-16');
+            CREATE TABLE checked ({day} CHECK (day <> '2020-01-16')); INSERT INTO checked VALUES (1, {EVENING});
+            CREATE SCHEMA lib; SET search_path = public, lib; SET TimeZone = 'Europe/Berlin';
+            CREATE FUNCTION lib.stamp(t timestamptz) RETURNS timestamp IMMUTABLE LANGUAGE sql AS 'SELECT t::timestamp';
+            CREATE FUNCTION lib.wall(t timestamptz) RETURNS timestamp IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN stamp(t); END';
+            CREATE TABLE clocks (at timestamptz, day date GENERATED ALWAYS AS {DAY} STORED,
+                                 wall timestamp GENERATED ALWAYS AS (wall(at)) STORED);
+            INSERT INTO clocks SELECT {EVENING} FROM generate_series(1, 600)""")
+        move_lima(c)
+        await_blocked(c, "a foreign key refers to", "ALTER FUNCTION", 'column "day" of table "checked" in database "sherd" cannot')
+        noted, walls = "SELECT id FROM days JOIN notes USING (day)", "SELECT DISTINCT day::text, wall::text FROM clocks"
+        same(query(db, noted), [(1,)])
+        same(query(db, walls), [("2020-01-15", "2020-01-15 21:00:00")])
+        for table in "days", "checked":
+            same(error_of(db, f"INSERT INTO {table} VALUES (-1, {EVENING} + interval '29 days')"), "55000")
+
+        query(db, f"""BEGIN; ALTER TABLE notes DROP CONSTRAINT of_day;
+            UPDATE notes SET day = {DAY} FROM days WHERE notes.day = days.day; COMMIT""")
+        query(db, "DELETE FROM checked; ALTER FUNCTION wall SET TimeZone = 'Europe/Berlin'")
+        await_rebuilt(c, db)
+        query(db, "ALTER TABLE notes ADD FOREIGN KEY (day) REFERENCES days (day)")
+        same(query(db, noted), [(1,)])
+        same(query(db, walls), [("2020-01-16", "2020-01-15 21:00:00")])
+        same(error_of(db, f"INSERT INTO days VALUES (-1, {EVENING})"), "23505")
 
 
 def restores_and_branches():
@@ -197,5 +233,6 @@ def a_promoted_standby_goes_on():
 
 
 if __name__ == "__main__":
-    cases = (under_load_with_a_kill, rows_in_the_way, restores_and_branches, a_promoted_standby_goes_on)
+    cases = (under_load_with_a_kill, rows_in_the_way, columns_that_must_wait, restores_and_branches,
+             a_promoted_standby_goes_on)
     sys.exit(run_cases([(case.__name__, case) for case in cases if case.__name__ in sys.argv[1:] or len(sys.argv) == 1]))

@@ -325,26 +325,38 @@ def loads_between_releases(old, is_scheduler_new):
 
 
 def index_that_calls_geos(old):
-    """This release has another GEOS. Until the upgrade is finished, only the old nodes write to the index."""
+    """This release has another GEOS. Until the upgrade is finished, only the old nodes write to a key that calls it."""
     os.environ["SHERDD"] = old
     search = "SELECT count(*) FROM places WHERE ST_Buffer(g, 2) && 'POINT(0 0)'"
     insert = "INSERT INTO places VALUES ('POINT(1 1)'), ('POINT(9 9)')"
     with Cluster(3) as c:
         query(c.connect(1), "CREATE EXTENSION postgis")
         query(c.connect(1), "CREATE TABLE places (g geometry); CREATE INDEX buffers ON places USING gist (ST_Buffer(g, 2))")
+        query(c.connect(1), """CREATE TABLE areas (g geometry, area float8 GENERATED ALWAYS AS (ST_Area(ST_Buffer(g, 2))) STORED UNIQUE);
+            CREATE TABLE maps (g geometry); CREATE INDEX ON maps USING gist (ST_Transform(g, 3857))""")
+        project = "INSERT INTO maps VALUES ('SRID=4326;POINT(7 49)')"
         restart(c, 1, SHERDD)
+        for node in 1, 2:
+            query(c.connect_retry(node), project)
         query(c.connect_retry(2), insert)
         new = c.connect_retry(1)
         query(new, "SET enable_seqscan = off")
         expect("buffers" not in str(query(new, f"EXPLAIN {search}")) and query(new, search) == [(1,)], "a new node trusts the index")
-        try:
-            query(new, insert)
-            expect(False, "a new node writes to the index")
-        except psycopg2.Error as e:
-            expect(e.pgcode == "55000" and "sherd upgrade finish" in e.diag.message_hint, str(e))
+        for sql in insert, "INSERT INTO areas VALUES ('POINT(1 1)')":
+            try:
+                query(new, sql)
+                expect(False, f"a new node runs {sql}")
+            except psycopg2.Error as e:
+                expect(e.pgcode == "55000" and "sherd upgrade finish" in e.diag.message_hint and "REINDEX" not in str(e), str(e))
         for node in 2, 3:
             restart(c, node, SHERDD)
+        busy = c.connect_retry(2)
+        query(busy, "BEGIN; TABLE areas")
         expect(upgrade(c, 1, "finish")[0] == 0, "the upgrade is finished")
+        await_that(lambda: re.search("switch to new rules is waiting.*areas", c.cli("status", "-p", str(c.sql_port(3) + 1), check=False).stdout),
+                   "the status names the table", 60, interval=0.3)
+        query(new, project)
+        query(busy, "COMMIT")
         await_that(lambda: "buffers" in str(query(new, f"EXPLAIN {search}")), "the index is rebuilt", 60)
         query(new, insert)
         expect(query(new, search) == [(2,)] and query(new, "SELECT * FROM sherd_check('places')") == [], "the index is right")
