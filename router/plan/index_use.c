@@ -75,7 +75,10 @@ bool index_is_stale(const struct planner *p, const Sherd__V1__TableDesc *t,
 
 bool partition_key_is_stale(const struct planner *p, const Sherd__V1__TableDesc *t)
 {
-    return ruled_is_stale(p->f, p->env, t, ruled_partition_key(t));
+    /* A snapshot from before the key was verified may see a row that has been moved since. */
+    bool is_too_new =
+        p->env->old_snapshot != 0 && t->indexes[0]->usable_from > p->env->old_snapshot;
+    return is_too_new || ruled_is_stale(p->f, p->env, t, ruled_partition_key(t));
 }
 
 bool index_has_rows(struct planner *p, const struct rel *table, const Sherd__V1__IndexDesc *ix,

@@ -2,6 +2,7 @@
 #include "table_changes.h"
 
 #include "catalog/derived/row_values.h"
+#include "catalog/derived/rule_marks.h"
 #include "schema_txn_impl.h"
 
 static bool is_same_column(const Sherd__V1__ColumnDesc *old, const Sherd__V1__ColumnDesc *c)
@@ -35,8 +36,12 @@ static bool keeps_rows_in_place(const Sherd__V1__TableDesc *old, const Sherd__V1
     if (old->n_indexes == 0 || t->n_indexes == 0) {
         return old->n_indexes == t->n_indexes;
     }
+    /* The end of a partition key's mark sets usable_from. That only stops pruning, unless rows were in the way. */
+    bool is_verified = old->partition_key != NULL && ruled_is_marked(ruled_partition_key(old)) &&
+                       ruled_problem(ruled_partition_key(old)) == NULL &&
+                       t->indexes[0]->usable_from != INDEX_USABLE_BY_MAKER;
     return old->indexes[0]->index_id == t->indexes[0]->index_id &&
-           old->indexes[0]->usable_from == t->indexes[0]->usable_from;
+           (is_verified || old->indexes[0]->usable_from == t->indexes[0]->usable_from);
 }
 
 static bool only_adds(const Sherd__V1__TableDesc *old, const Sherd__V1__TableDesc *t,

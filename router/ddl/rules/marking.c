@@ -145,13 +145,16 @@ static struct status *end_mark(struct ddl *d, const void *arg)
         return status_new(CONFLICT, "the time zones have changed again");
     }
     TRY(t != NULL ? copy_table(d, t, &next) : NULL);
-    if (!ruled_find(next, result->kind, result->id, &o) || !ruled_is_marked(o)) {
+    if (next == NULL || !ruled_find(next, result->kind, result->id, &o) || !ruled_is_marked(o)) {
         return NULL;
     }
     if (result->is_stale) {
         ruled_mark(d->a, o, result->problem);
     } else {
         TRY(o.kind == RULED_INDEX ? index_renew_rules(d, next, o.index) : NULL);
+        TRY(o.kind == RULED_PARTITION_KEY /* See partition_key_is_stale(). */
+                ? meta_timestamp(d->f, d->router->meta, &next->indexes[0]->usable_from)
+                : NULL);
         ruled_record(d->catalog, d->a, next, o);
     }
     d->locking.mode = TABLE_SHARE_UPDATE_EXCLUSIVE;

@@ -151,9 +151,13 @@ def rows_in_the_way():
         same(error_of(db, "UPDATE bookings SET room = 8 WHERE id = 2"), "23505")
         same(error_of(db, f"INSERT INTO bookings VALUES (4, 8, {MORNING}) ON CONFLICT (room, {DAY}) DO NOTHING"), "55000")
 
+        earlier = c.connect()
+        query(earlier, "BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT count(*) FROM pg_class")
         query(db, "UPDATE bookings SET room = 9 WHERE id = 2; DELETE FROM stays WHERE id = 2; DELETE FROM calls")
         query(db, "UPDATE shifts SET at = at + interval '1 day' WHERE id = 2; UPDATE events SET at = at")
         await_rebuilt(c, db)
+        same(error_of(earlier, f"SELECT count(*) FROM events WHERE {DAY} = '2020-01-16'"), "40001")
+        query(earlier, "ROLLBACK")
         c.says("status --check", 0)
         query(db, f"INSERT INTO bookings VALUES (5, 9, {EVENING}) ON CONFLICT (room, {DAY}) DO NOTHING")
         same(query(db, "SELECT count(*) FROM bookings"), [(3,)])
@@ -175,7 +179,10 @@ def columns_that_must_wait():
             CREATE FUNCTION lib.wall(t timestamptz) RETURNS timestamp IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN stamp(t); END';
             CREATE TABLE clocks (at timestamptz, day date GENERATED ALWAYS AS {DAY} STORED,
                                  wall timestamp GENERATED ALWAYS AS (wall(at)) STORED);
-            INSERT INTO clocks SELECT {EVENING} FROM generate_series(1, 600)""")
+            INSERT INTO clocks SELECT {EVENING} FROM generate_series(1, 600);
+            CREATE TABLE logs (at timestamptz) PARTITION BY RANGE ({DAY}); CREATE TABLE all_logs PARTITION OF logs DEFAULT""")
+        earlier = c.connect()
+        query(earlier, "BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT count(*) FROM pg_class")
         move_lima(c)
         await_blocked(c, "a foreign key refers to", "ALTER FUNCTION", 'column "day" of table "checked" in database "sherd" cannot')
         noted, walls = "SELECT id FROM days JOIN notes USING (day)", "SELECT DISTINCT day::text, wall::text FROM clocks"
@@ -188,6 +195,7 @@ def columns_that_must_wait():
             UPDATE notes SET day = {DAY} FROM days WHERE notes.day = days.day; COMMIT""")
         query(db, "DELETE FROM checked; ALTER FUNCTION wall SET TimeZone = 'Europe/Berlin'")
         await_rebuilt(c, db)
+        query(earlier, "TABLE logs; COMMIT")  # No row was in the way there.
         query(db, "ALTER TABLE notes ADD FOREIGN KEY (day) REFERENCES days (day)")
         same(query(db, noted), [(1,)])
         same(query(db, walls), [("2020-01-16", "2020-01-15 21:00:00")])
