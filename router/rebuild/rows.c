@@ -2,6 +2,7 @@
 #include "rebuild/rows.h"
 
 #include "analyze/routine/index_code.h"
+#include "analyze/routine/key_rules.h"
 #include "catalog/acl.h"
 #include "catalog/definition.h"
 #include "catalog/names.h"
@@ -126,12 +127,14 @@ static bool is_of_rows(const struct status *st)
 }
 
 /* A function may read the session's settings although it is declared IMMUTABLE. The old values may then be
- * right. Every other zone lies between these two. */
+ * right. Every zone lies between these two, and one of them is not at a whole hour. */
 static struct status *probe_settings(struct column_pass *p, struct internal_statement probe,
                                      struct arena *a)
 {
     static const char *const settings[] = {
-        "SET LOCAL TimeZone = 14", "SET LOCAL TimeZone = -12; SET LOCAL DateStyle = 'SQL, DMY'"};
+        "SET LOCAL TimeZone = 14; SET LOCAL default_text_search_config = 'pg_catalog.simple'",
+        "SET LOCAL TimeZone = -12.25; SET LOCAL DateStyle = 'SQL, DMY'; "
+        "SET LOCAL default_text_search_config = 'pg_catalog.english'"};
     for (size_t i = 0; i < sizeof(settings) / sizeof(*settings) && !has_stopped(p); i++) {
         struct internal_result found;
         TRY(internal_script(p->d->f, p->session.in, settings[i]));
@@ -256,10 +259,51 @@ static bool is_referenced(const struct catalog *c, const Sherd__V1__TableDesc *t
     return is;
 }
 
+struct outside_search {
+    struct plan_env env;
+    struct schema_list schemas;
+    bool is_found;
+};
+
+static void see_routine(void *ctx, const Sherd__V1__RoutineDesc *d)
+{
+    struct outside_search *s = ctx;
+    s->is_found |= strcasestr(d->body, "current_setting") != NULL;
+    for (size_t i = 0; i < d->n_statements; i++) {
+        s->is_found |= strcasestr(d->statements[i]->query_sql, "current_setting") != NULL;
+    }
+    for (int i = 0; !s->is_found && i < s->schemas.n; i++) {
+        s->env.search_path[0] = s->schemas.v[i]->id;
+        s->env.search_path_count = 1;
+        s->is_found = status_consume(index_code_check(&s->env, d));
+    }
+}
+
+static void pass_type(void *, const Sherd__V1__TypeDesc *)
+{
+}
+
+/* Whether a function in the text reads a table, the clock or a setting, although it is declared IMMUTABLE. */
+static bool reads_outside(struct ddl *d, const Sherd__V1__TableDesc *t, const char *sql)
+{
+    struct outside_search s = {
+        .env = env_of_system(d->router, d->catalog, t->database_id, EXEMPT_SERVER_WORK),
+        .schemas = schemas_of(d->catalog, t->database_id, d->a)};
+    struct plan_env env = s.env;
+    struct id_scanner scanner = {.sql = sql};
+    struct id_token token;
+    while (id_scanner_next(&scanner, &token)) {
+        if (token.class == OBJECT_ROUTINE) {
+            routine_each_reached(&env, t, token.oid, see_routine, pass_type, &s);
+        }
+    }
+    return s.is_found;
+}
+
 /* An UPDATE computes all generated columns of its row, so all of them count. Each condition holds where one
  * of its columns differs. It is NULL if it has no columns. */
 struct hazards {
-    const char *of_references, *of_routines;
+    const char *of_references, *of_routines, *of_outside;
 };
 
 static const char *either(struct arena *a, const char *first, const char *second)
@@ -283,20 +327,26 @@ static struct status *find_hazards(const struct column_pass *p, const Sherd__V1_
         if (text_calls_routine(c->generated_sql)) {
             out->of_routines = either(p->d->a, out->of_routines, differs);
         }
+        if (reads_outside(p->d, t, c->generated_sql)) {
+            out->of_outside = either(p->d->a, out->of_outside, differs);
+        }
     }
     return NULL;
 }
 
-/* The key's action could erase the referring values, and without one they could come to mean another row. */
-static struct status *probe_references(struct column_pass *p, const char *table,
-                                       const char *differs)
+/* Finds the obstacle if any row differs in columns that the job must not change. differs may be NULL. */
+static struct status *probe_kept(struct column_pass *p, const char *table, const char *differs,
+                                 enum column_obstacle obstacle)
 {
+    if (differs == NULL || p->obstacle != OBSTACLE_NONE) {
+        return NULL;
+    }
     struct internal_result found;
     struct internal_statement find = {
         .sql = arena_printf(p->d->a, "SELECT 1 FROM ONLY %s WHERE %s LIMIT 1", table, differs),
         .role = p->owner};
     TRY(internal_run(p->d->f, p->session.in, find, p->d->a, &found));
-    p->obstacle = found.row_count > 0 ? OBSTACLE_REFERENCE : OBSTACLE_NONE;
+    p->obstacle = found.row_count > 0 ? obstacle : OBSTACLE_NONE;
     return NULL;
 }
 
@@ -362,7 +412,9 @@ struct status *rebuild_column(struct ddl *d, const Sherd__V1__TableDesc *t,
         p.probe = arena_printf(d->a, "SELECT 1 FROM ONLY %s WHERE (%s) AND (%s) IN", table,
                                hazards.of_routines, key);
     }
-    TRY(hazards.of_references != NULL ? probe_references(&p, table, hazards.of_references) : NULL);
+    /* A key's action could erase the referring values, and without one they could come to mean another row. */
+    TRY(probe_kept(&p, table, hazards.of_references, OBSTACLE_REFERENCE));
+    TRY(probe_kept(&p, table, hazards.of_outside, OBSTACLE_OUTSIDE));
     TRY(update_all(&p, table, key));
     *out = p.obstacle;
     /* The statements went by names, which another table or column may have taken. */

@@ -11,6 +11,7 @@ enum column_obstacle {
     OBSTACLE_ROWS,      /* Some rows refuse the new value. */
     OBSTACLE_REFERENCE, /* A value that a foreign key refers to would change. */
     OBSTACLE_SETTINGS,  /* A user's function gives other results in other sessions. */
+    OBSTACLE_OUTSIDE, /* One reads a table, the clock or a setting, so the old values may be meant. */
 };
 /* Computes a generated column again where its value differs. With `skips_rows`, it goes on after OBSTACLE_ROWS. */
 struct status *rebuild_column(struct ddl *d, const Sherd__V1__TableDesc *t,

@@ -180,11 +180,18 @@ def columns_that_must_wait():
             CREATE TABLE clocks (at timestamptz, day date GENERATED ALWAYS AS {DAY} STORED,
                                  wall timestamp GENERATED ALWAYS AS (wall(at)) STORED);
             INSERT INTO clocks SELECT {EVENING} FROM generate_series(1, 600);
+            CREATE TABLE rates AS SELECT 20 AS rate; SET TimeZone = 'Asia/Kolkata';
+            CREATE FUNCTION rate(timestamptz) RETURNS int IMMUTABLE LANGUAGE sql AS 'SELECT rate FROM rates';
+            CREATE FUNCTION hourly(t timestamptz) RETURNS timestamptz IMMUTABLE RETURN date_trunc('hour', t);
+            CREATE TABLE sales (at timestamptz, rate int GENERATED ALWAYS AS (rate(at)) STORED); INSERT INTO sales VALUES ({EVENING});
+            CREATE TABLE hours (at timestamptz, h timestamptz GENERATED ALWAYS AS (hourly(at)) STORED);
+            INSERT INTO hours VALUES ({EVENING}); UPDATE rates SET rate = 30; SET TimeZone = 'Europe/Berlin';
             CREATE TABLE logs (at timestamptz) PARTITION BY RANGE ({DAY}); CREATE TABLE all_logs PARTITION OF logs DEFAULT""")
         earlier = c.connect()
         query(earlier, "BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT count(*) FROM pg_class")
         move_lima(c)
-        await_blocked(c, "a foreign key refers to", "ALTER FUNCTION", 'column "day" of table "checked" in database "sherd" cannot')
+        await_blocked(c, "a foreign key refers to", "ALTER FUNCTION", "DROP EXPRESSION",
+                      *(f'of table "{table}" in database "sherd" cannot' for table in ("checked", "clocks", "hours")))
         noted, walls = "SELECT id FROM days JOIN notes USING (day)", "SELECT DISTINCT day::text, wall::text FROM clocks"
         same(query(db, noted), [(1,)])
         same(query(db, walls), [("2020-01-15", "2020-01-15 21:00:00")])
@@ -194,7 +201,9 @@ def columns_that_must_wait():
         query(db, f"""BEGIN; ALTER TABLE notes DROP CONSTRAINT of_day;
             UPDATE notes SET day = {DAY} FROM days WHERE notes.day = days.day; COMMIT""")
         query(db, "DELETE FROM checked; ALTER FUNCTION wall SET TimeZone = 'Europe/Berlin'")
+        query(db, "ALTER TABLE sales ALTER rate DROP EXPRESSION; ALTER FUNCTION hourly SET TimeZone = 'Asia/Kolkata'")
         await_rebuilt(c, db)
+        same(query(db, "SELECT rate, (hours.at - h)::text FROM sales, hours"), [(20, "00:30:00")])
         query(earlier, "TABLE logs; COMMIT")  # No row was in the way there.
         query(db, "ALTER TABLE notes ADD FOREIGN KEY (day) REFERENCES days (day)")
         same(query(db, noted), [(1,)])
