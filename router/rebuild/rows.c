@@ -96,6 +96,7 @@ static struct status *use_path_of(struct ddl *d, const struct own_session *s,
 
 struct column_pass {
     struct ddl *d;
+    const Sherd__V1__TableDesc *table;
     struct own_session session;
     uint32_t owner;
     size_t width;       /* of the primary key, in columns */
@@ -161,17 +162,56 @@ static struct internal_statement probe_of(const struct column_pass *p,
         .role = p->owner};
 }
 
+static bool refers_to(const Sherd__V1__TableDesc *child, const Sherd__V1__TableDesc *t,
+                      const char *column)
+{
+    bool does = false;
+    for (size_t i = 0; child != NULL && i < child->n_constraints; i++) {
+        const Sherd__V1__ConstraintDesc *key = child->constraints[i];
+        for (size_t k = 0; key->ref_table_id == t->id && k < key->n_ref_ordinals; k++) {
+            does |= strcmp(t->columns[key->ref_ordinals[k]]->name, column) == 0;
+        }
+    }
+    return does;
+}
+
+static bool is_referenced(const struct catalog *c, const Sherd__V1__TableDesc *t,
+                          const char *column)
+{
+    bool is = false;
+    for (; t != NULL; t = partition_parent(c, t)) {
+        is |= refers_to(t, t, column);
+        for (size_t i = 0; i < t->n_referenced_by; i++) {
+            is |= refers_to(catalog_table_by_id(c, t->referenced_by[i]), t, column);
+        }
+    }
+    return is;
+}
+
+/* A new foreign key locks the table, so none can appear between this check and the commit. */
+static struct status *check_no_new_reference(const struct column_pass *p)
+{
+    SCOPED_CATALOG(now, p->d->router);
+    const Sherd__V1__TableDesc *t = catalog_table_by_id(now, p->table->id);
+    for (size_t i = 0; t != NULL && i < p->table->n_columns; i++) {
+        const Sherd__V1__ColumnDesc *was = p->table->columns[i];
+        if (was->generated_sql[0] != '\0' && is_referenced(now, t, t->columns[i]->name) &&
+            !is_referenced(p->d->catalog, p->table, was->name)) {
+            return status_new(CONFLICT, "a foreign key has been added");
+        }
+    }
+    return NULL;
+}
+
 static struct status *run_update(struct column_pass *p, struct internal_statement update,
                                  struct arena *a)
 {
     struct fiber *f = p->d->f;
     struct internal *in = p->session.in;
     struct internal_result changed;
-    if (p->probe == NULL) {
-        return internal_run(f, in, update, a, &changed);
-    }
     TRY(internal_script(f, in, "BEGIN"));
     struct status *st = internal_run(f, in, update, a, &changed);
+    st = st != NULL ? st : check_no_new_reference(p);
     if (st == NULL && changed.is_cut) {
         st = status_new(LIMIT, "the keys of a batch exceed the memory limit");
     } else if (st == NULL && changed.row_count > 0) {
@@ -231,32 +271,6 @@ static struct status *differs_sql(const struct column_pass *p, const Sherd__V1__
     struct slice text = datum_slice(&found.values[0].datum);
     *out = arena_strndup(p->d->a, text.data, text.len);
     return NULL;
-}
-
-static bool refers_to(const Sherd__V1__TableDesc *child, const Sherd__V1__TableDesc *t,
-                      const char *column)
-{
-    bool does = false;
-    for (size_t i = 0; child != NULL && i < child->n_constraints; i++) {
-        const Sherd__V1__ConstraintDesc *key = child->constraints[i];
-        for (size_t k = 0; key->ref_table_id == t->id && k < key->n_ref_ordinals; k++) {
-            does |= strcmp(t->columns[key->ref_ordinals[k]]->name, column) == 0;
-        }
-    }
-    return does;
-}
-
-static bool is_referenced(const struct catalog *c, const Sherd__V1__TableDesc *t,
-                          const char *column)
-{
-    bool is = false;
-    for (; t != NULL; t = partition_parent(c, t)) {
-        is |= refers_to(t, t, column);
-        for (size_t i = 0; i < t->n_referenced_by; i++) {
-            is |= refers_to(catalog_table_by_id(c, t->referenced_by[i]), t, column);
-        }
-    }
-    return is;
 }
 
 struct outside_search {
@@ -388,6 +402,7 @@ struct status *rebuild_column(struct ddl *d, const Sherd__V1__TableDesc *t,
     struct own_session s SCOPED(own_session_close) = {0};
     TRY(own_session_open(d, t, &s));
     struct column_pass p = {.d = d,
+                            .table = t,
                             .session = s,
                             .owner = OWNER_OF(d->catalog, t),
                             .width = primary->n_columns,
