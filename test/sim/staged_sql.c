@@ -538,9 +538,17 @@ static void lease_beside_writer(void)
     expect(&trial.one, "SELECT v FROM b WHERE id = 1", "1");
 }
 
+/* The transfer follows a renewal at once, so that the lease would outlive it. */
 static void lease_and_transfer(void)
 {
     get_lease();
+    const struct group *g = host_find(world.cluster.nodes[LEADER].host, trial.shards[1]);
+    uint64_t until_ns = g->lent_until_ns;
+    for (int i = 0; until_ns != 0 && g->lent_until_ns == until_ns; i++) {
+        check(i < 1000, "the lease is renewed");
+        expect(&trial.one, "SELECT v FROM b WHERE id = 1", "0");
+        pass_ms(5);
+    }
     lead_on(NODES, trial.shards[1]);
     write_under_lease();
 }
