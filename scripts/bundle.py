@@ -13,9 +13,11 @@ import platform
 import re
 import shutil
 import subprocess
+import sys
 import tarfile
 import tempfile
 import zipfile
+from collections.abc import Iterable
 
 import glibc
 import library_sources
@@ -138,6 +140,15 @@ def make_npm_tree(top: pathlib.Path, of_server: set[str], version: str, package:
     (package / "package.json").write_text(json.dumps(description, indent=2) + "\n")
 
 
+def pack_sources(libraries: Iterable[pathlib.Path], target: pathlib.Path) -> None:
+    geos = subprocess.run([ROOT / "cmake/spatial/geos.sh", "--source"], stdout=subprocess.PIPE, text=True, check=False)
+    if geos.returncode == 0:
+        library_sources.pack(notices.packages_of(libraries), [pathlib.Path(geos.stdout.strip())], target)
+    else:
+        target.unlink(missing_ok=True)
+        print(f"warning: {target.name} was not made, so do not distribute the packages. The source of GEOS is missing.", file=sys.stderr)
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("build", type=pathlib.Path, help="the build folder")
@@ -159,8 +170,7 @@ def main() -> None:
             pack(work / name, out / f"{name}.tar.gz", 6)
             print(out / run("npm", "pack", "--silent", "--pack-destination", out, work / "npm").strip())
             programs = (arguments.build / part for part in ("bin/sherdd", "bin/sherd", "lib/libsherd.so"))
-            libraries = libraries_of(*programs)
-            library_sources.pack(notices.packages_of(libraries.values()), out / f"sherd-{version}-library-sources.tar")
+            pack_sources(libraries_of(*programs).values(), out / f"sherd-{version}-library-sources.tar")
 
 
 if __name__ == "__main__":

@@ -16,7 +16,6 @@ import notices
 
 # Its notice names the LGPL only for a fuzzer's source file, which is no part of the library.
 NOT_UNDER_THE_LGPL = {"p11-kit"}
-GEOS_SCRIPT = pathlib.Path(__file__).resolve().parents[1] / "cmake/spatial/geos.sh"
 
 
 def source_lines() -> set[str]:
@@ -27,7 +26,7 @@ def source_lines() -> set[str]:
     return {f"deb-src {line} main\n" for line in targets.splitlines() if re.search(rf" ({codename}|(old)*stable)(-\w+)*$", line)}
 
 
-def pack(packages: list[notices.Package], target: pathlib.Path) -> None:
+def pack(packages: list[notices.Package], other_sources: list[pathlib.Path], target: pathlib.Path) -> None:
     """Warns and makes no archive if a source is missing: the packages are still good for one's own use."""
     names = [package.name for package in packages
              if package.source not in NOT_UNDER_THE_LGPL and re.search(r"LGPL|(Lesser|Library)\s+General", package.notice())]
@@ -49,9 +48,6 @@ def pack(packages: list[notices.Package], target: pathlib.Path) -> None:
                                             stderr=subprocess.PIPE, text=True) for source in missing}
             missing = [source for source, result in tries.items() if result.returncode != 0]
             said += "".join(result.stderr for result in tries.values())
-        geos = subprocess.run([GEOS_SCRIPT, "--source"], stdout=subprocess.PIPE, text=True)
-        if geos.returncode != 0:
-            missing.append("GEOS")
         if missing:
             target.unlink(missing_ok=True)
             print(f"{said}warning: {target.name} was not made, so do not distribute the packages. The mirrors "
@@ -59,6 +55,6 @@ def pack(packages: list[notices.Package], target: pathlib.Path) -> None:
             return
         with tarfile.open(target, "w") as archive:
             archive.add(work / "sources", target.stem)
-            file = pathlib.Path(geos.stdout.strip())
-            archive.add(file, f"{target.stem}/{file.name}")
+            for file in other_sources:
+                archive.add(file, f"{target.stem}/{file.name}")
     print(target)
