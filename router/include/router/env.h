@@ -154,7 +154,7 @@ struct plan_env {
     bool avoids_plan_cache;        /* plan_cache is disabled */
     bool avoids_catalog_shortcuts; /* catalog_shortcuts is disabled */
     bool is_new_definition;        /* The text is about to be stored: analyze/expr/row_address.h */
-    int postgres_version;      /* sherd.postgres_version; 0, which means 15, without a session */
+    int postgres_version; /* sherd.postgres_version; 0, which means 15, without a session */
     struct transition_tables *transitions; /* of the trigger whose statement this is; or NULL */
     struct plan_controls controls;
     const char *outline; /* for the planner to follow (router/plan_outline.h); or NULL */
