@@ -88,11 +88,12 @@ static const char *const column_problems[] = {
         "values would change that a foreign key refers to. In one transaction, drop that key and "
         "give the referring rows the new values. Add the key again after the rebuild",
     [OBSTACLE_SETTINGS] = "a function of a generated column depends on the session. Run ALTER "
-                          "FUNCTION ... SET for TimeZone, DateStyle or default_text_search_config, "
-                          "with the value that your sessions use",
-    [OBSTACLE_OUTSIDE] = "a function of a generated column reads a table, the clock or a setting, "
-                         "and now gives other values. To keep the stored ones, run ALTER TABLE ... "
-                         "ALTER COLUMN ... DROP EXPRESSION",
+                          "FUNCTION ... SET for the setting that it reads, such as TimeZone or "
+                          "DateStyle, with the value that your sessions use",
+    [OBSTACLE_OUTSIDE] =
+        "a function of a generated column depends on a table, the clock, a setting "
+        "or the search path, and now gives other values. Give it SET search_path, "
+        "or keep the values with ALTER TABLE ... ALTER COLUMN ... DROP EXPRESSION",
 };
 
 static struct status *mend_column(struct step *s)

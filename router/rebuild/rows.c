@@ -7,6 +7,7 @@
 #include "catalog/definition.h"
 #include "catalog/names.h"
 #include "catalog/partition.h"
+#include "catalog/routine_names.h"
 #include "jobs/retry.h"
 #include "session/internal.h"
 
@@ -135,6 +136,7 @@ static struct status *probe_settings(struct column_pass *p, struct internal_stat
     static const char *const settings[] = {
         "SET LOCAL TimeZone = 14; SET LOCAL default_text_search_config = 'pg_catalog.simple'",
         "SET LOCAL TimeZone = -12.25; SET LOCAL DateStyle = 'SQL, DMY'; "
+        "SET LOCAL IntervalStyle = iso_8601; SET LOCAL bytea_output = escape; "
         "SET LOCAL default_text_search_config = 'pg_catalog.english'"};
     for (size_t i = 0; i < sizeof(settings) / sizeof(*settings) && !has_stopped(p); i++) {
         struct internal_result found;
@@ -276,12 +278,23 @@ static struct status *differs_sql(const struct column_pass *p, const Sherd__V1__
 struct outside_search {
     struct plan_env env;
     struct schema_list schemas;
-    bool is_found;
+    const Sherd__V1__TableDesc *table;
+    const Sherd__V1__RoutineDesc *routine; /* the one whose namesakes are visited */
+    bool has_routine, has_namesake, is_found;
 };
+
+static bool see_namesake(void *ctx, const Sherd__V1__RoutineDesc *d)
+{
+    struct outside_search *s = ctx;
+    s->has_namesake |= d->cast == NULL && d->schema_id != s->routine->schema_id;
+    return true;
+}
 
 static void see_routine(void *ctx, const Sherd__V1__RoutineDesc *d)
 {
     struct outside_search *s = ctx;
+    s->routine = d;
+    catalog_each_routine_named(s->env.catalog, s->env.database_id, d->name, see_namesake, s);
     s->is_found |= strcasestr(d->body, "current_setting") != NULL;
     for (size_t i = 0; i < d->n_statements; i++) {
         s->is_found |= strcasestr(d->statements[i]->query_sql, "current_setting") != NULL;
@@ -297,21 +310,42 @@ static void pass_type(void *, const Sherd__V1__TypeDesc *)
 {
 }
 
-/* Whether a function in the text reads a table, the clock or a setting, although it is declared IMMUTABLE. */
-static bool reads_outside(struct ddl *d, const Sherd__V1__TableDesc *t, const char *sql)
+/* A body finds its calls on the session's search path, unless its function sets one. */
+static bool see_call(void *ctx, const Sherd__V1__RoutineDesc *d)
+{
+    struct outside_search *s = ctx;
+    struct plan_env env = s->env;
+    bool sets_path = false;
+    for (size_t i = 0; i < d->n_settings; i++) {
+        sets_path |= strncmp(d->settings[i], "search_path=", strlen("search_path=")) == 0;
+    }
+    s->has_routine = true;
+    s->has_namesake = false;
+    routine_each_reached(&env, s->table, d->id, see_routine, pass_type, s);
+    s->is_found |= s->has_namesake && !sets_path;
+    return true;
+}
+
+/* Whether the text calls a user's function, and whether one reads a table, the clock or a setting although
+ * it is declared IMMUTABLE. The text does not show users' casts, so all of them count. */
+static struct outside_search search_calls(struct ddl *d, const Sherd__V1__TableDesc *t,
+                                          const char *sql)
 {
     struct outside_search s = {
         .env = env_of_system(d->router, d->catalog, t->database_id, EXEMPT_SERVER_WORK),
-        .schemas = schemas_of(d->catalog, t->database_id, d->a)};
-    struct plan_env env = s.env;
+        .schemas = schemas_of(d->catalog, t->database_id, d->a),
+        .table = t};
     struct id_scanner scanner = {.sql = sql};
     struct id_token token;
     while (id_scanner_next(&scanner, &token)) {
-        if (token.class == OBJECT_ROUTINE) {
-            routine_each_reached(&env, t, token.oid, see_routine, pass_type, &s);
+        const Sherd__V1__RoutineDesc *called =
+            token.class == OBJECT_ROUTINE ? catalog_routine_by_id(d->catalog, token.oid) : NULL;
+        if (called != NULL) {
+            (void)see_call(&s, called);
         }
     }
-    return s.is_found;
+    catalog_each_routine_named(d->catalog, t->database_id, ROUTINE_CAST_NAME, see_call, &s);
+    return s;
 }
 
 /* An UPDATE computes all generated columns of its row, so all of them count. Each condition holds where one
@@ -338,10 +372,11 @@ static struct status *find_hazards(const struct column_pass *p, const Sherd__V1_
         if (is_referenced(p->d->catalog, t, c->name)) {
             out->of_references = either(p->d->a, out->of_references, differs);
         }
-        if (text_calls_routine(c->generated_sql)) {
+        struct outside_search calls = search_calls(p->d, t, c->generated_sql);
+        if (calls.has_routine) {
             out->of_routines = either(p->d->a, out->of_routines, differs);
         }
-        if (reads_outside(p->d, t, c->generated_sql)) {
+        if (calls.is_found) {
             out->of_outside = either(p->d->a, out->of_outside, differs);
         }
     }

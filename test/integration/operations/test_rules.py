@@ -139,6 +139,8 @@ def rows_in_the_way():
         expect("2020" not in c.sherd("status")[1], "the status shows values")
         expect(query(db, "SELECT 1 FROM sherd_jobs WHERE kind = 'rebuild'"), "the job is not listed")
         same(findings(db, "bookings"), [("one_a_day", "duplicate key", "id = 2")])
+        query(db, "CREATE TABLE alike (LIKE bookings INCLUDING ALL)")  # It leaves the guard out.
+        same(query(db, "SELECT count(*) FROM pg_indexes WHERE tablename = 'alike'"), [(2,)])
         same(findings(db, "calls"), [("in_time", "check violation", "id = 1")])
         same([problem for _, problem, _ in findings(db, "events")], ["wrong partition"])
         for table in "bookings", "stays", "shifts", "events":
@@ -186,12 +188,17 @@ def columns_that_must_wait():
             CREATE TABLE sales (at timestamptz, rate int GENERATED ALWAYS AS (rate(at)) STORED); INSERT INTO sales VALUES ({EVENING});
             CREATE TABLE hours (at timestamptz, h timestamptz GENERATED ALWAYS AS (hourly(at)) STORED);
             INSERT INTO hours VALUES ({EVENING}); UPDATE rates SET rate = 30; SET TimeZone = 'Europe/Berlin';
+            CREATE SCHEMA mine; SET search_path = mine, public, lib;
+            CREATE FUNCTION mine.pick() RETURNS int IMMUTABLE RETURN 1; CREATE FUNCTION public.pick() RETURNS int IMMUTABLE RETURN 2;
+            CREATE FUNCTION public.picked(timestamptz) RETURNS int IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN pick(); END';
+            CREATE TABLE public.picks (at timestamptz, n int GENERATED ALWAYS AS (picked(at)) STORED);
+            INSERT INTO picks VALUES ({EVENING}); SET search_path = public, lib;
             CREATE TABLE logs (at timestamptz) PARTITION BY RANGE ({DAY}); CREATE TABLE all_logs PARTITION OF logs DEFAULT""")
         earlier = c.connect()
         query(earlier, "BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT count(*) FROM pg_class")
         move_lima(c)
         await_blocked(c, "a foreign key refers to", "ALTER FUNCTION", "DROP EXPRESSION",
-                      *(f'of table "{table}" in database "sherd" cannot' for table in ("checked", "clocks", "hours")))
+                      *(f'of table "{table}" in database "sherd" cannot' for table in ("checked", "clocks", "hours", "picks")))
         noted, walls = "SELECT id FROM days JOIN notes USING (day)", "SELECT DISTINCT day::text, wall::text FROM clocks"
         same(query(db, noted), [(1,)])
         same(query(db, walls), [("2020-01-15", "2020-01-15 21:00:00")])
@@ -202,8 +209,9 @@ def columns_that_must_wait():
             UPDATE notes SET day = {DAY} FROM days WHERE notes.day = days.day; COMMIT""")
         query(db, "DELETE FROM checked; ALTER FUNCTION wall SET TimeZone = 'Europe/Berlin'")
         query(db, "ALTER TABLE sales ALTER rate DROP EXPRESSION; ALTER FUNCTION hourly SET TimeZone = 'Asia/Kolkata'")
+        query(db, "ALTER FUNCTION picked SET search_path = mine")
         await_rebuilt(c, db)
-        same(query(db, "SELECT rate, (hours.at - h)::text FROM sales, hours"), [(20, "00:30:00")])
+        same(query(db, "SELECT rate, (hours.at - h)::text, n FROM sales, hours, picks"), [(20, "00:30:00", 1)])
         query(earlier, "TABLE logs; COMMIT")  # No row was in the way there.
         query(db, "ALTER TABLE notes ADD FOREIGN KEY (day) REFERENCES days (day)")
         same(query(db, noted), [(1,)])
