@@ -341,6 +341,9 @@ static struct status *check_keys(struct analyzer *z, struct agg_call *call)
     }
     for (int i = 0; call->is_distinct && i < call->nargs; i++) {
         TRY(comparable_check(z->env, z->a, call->args[i]->type, false));
+        /* Without ORDER BY, DISTINCT sorts the input. */
+        bool shows_order = call->norder == 0 && strcmp(call->func->name, "count") != 0;
+        call->filter = expr_and(z->a, call->filter, shows_order ? ctid_order_test(z, call->args[i]) : NULL);
         if (!type_is_comparable(z->env->catalog, call->args[i]->type, true)) {
             struct status *st =
                 status_sql(INVALID, "42883", "could not identify an ordering operator for type %s",

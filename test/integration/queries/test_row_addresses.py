@@ -439,6 +439,7 @@ SELECT count(*) FROM v a, v b WHERE a < b
 SELECT count(*) FROM v a, v b WHERE tidlt(a.c, b.c)
 SELECT width_bucket(c, ARRAY[c]) FROM v
 SELECT latest(c) FROM v
+SELECT array_agg(DISTINCT c) FROM v
 SELECT sum(bttidcmp(a.c, b.c)) FROM v a, v b"""
 
 
