@@ -170,8 +170,7 @@ static struct status *pack(struct listing *l, struct buf *out)
             k++;
         }
         if (k == record_count) {
-            records[record_count++] = slice_make(
-                memcpy(arena_alloc(l->arena, record.len), record.data, record.len), record.len);
+            records[record_count++] = arena_copy(l->arena, buf_slice(&record));
         }
         buf_put_bytes(&names, slice_str(l->names[i].name));
         buf_put_varint(&names, k);
