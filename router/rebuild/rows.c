@@ -279,6 +279,7 @@ struct outside_search {
     struct plan_env env;
     struct schema_list schemas;
     const Sherd__V1__TableDesc *table;
+    const char *sql;
     const Sherd__V1__RoutineDesc *routine; /* the one whose namesakes are visited */
     bool has_routine, has_namesake, is_found;
 };
@@ -326,15 +327,38 @@ static bool see_call(void *ctx, const Sherd__V1__RoutineDesc *d)
     return true;
 }
 
+/* Any built-in type can occur, and a user's type if a column has it or the text names it. */
+static bool may_occur(const struct outside_search *s, type_oid type)
+{
+    bool may = !type_is_user(type);
+    for (size_t i = 0; !may && i < s->table->n_columns; i++) {
+        type_oid own = s->table->columns[i]->type;
+        may = type_is_user(own) && type_user_id(own) == type_user_id(type);
+    }
+    struct id_scanner scanner = {.sql = s->sql};
+    struct id_token token;
+    while (!may && id_scanner_next(&scanner, &token)) {
+        may = token.class == OBJECT_TYPE && type_user_id(token.oid) == type_user_id(type);
+    }
+    return may;
+}
+
+static bool see_cast(void *ctx, const Sherd__V1__RoutineDesc *d)
+{
+    return !may_occur(ctx, d->params[0]->type) || !may_occur(ctx, d->result_type) ||
+           see_call(ctx, d);
+}
+
 /* Whether the text calls a user's function, and whether one reads a table, the clock or a setting although
- * it is declared IMMUTABLE. The text does not show users' casts, so all of them count. */
+ * it is declared IMMUTABLE. The text does not show users' casts, so all count whose types can occur. */
 static struct outside_search search_calls(struct ddl *d, const Sherd__V1__TableDesc *t,
                                           const char *sql)
 {
     struct outside_search s = {
         .env = env_of_system(d->router, d->catalog, t->database_id, EXEMPT_SERVER_WORK),
         .schemas = schemas_of(d->catalog, t->database_id, d->a),
-        .table = t};
+        .table = t,
+        .sql = sql};
     struct id_scanner scanner = {.sql = sql};
     struct id_token token;
     while (id_scanner_next(&scanner, &token)) {
@@ -344,7 +368,7 @@ static struct outside_search search_calls(struct ddl *d, const Sherd__V1__TableD
             (void)see_call(&s, called);
         }
     }
-    catalog_each_routine_named(d->catalog, t->database_id, ROUTINE_CAST_NAME, see_call, &s);
+    catalog_each_routine_named(d->catalog, t->database_id, ROUTINE_CAST_NAME, see_cast, &s);
     return s;
 }
 

@@ -149,7 +149,9 @@ def hidden_uses_are_rebuilt():
         query(db, "CREATE DATABASE casting")  # A cast counts for all functions of its database.
         casting = c[1].connect(database="casting")
         query(casting, f"""CREATE FUNCTION hour_of(t timestamptz) RETURNS int IMMUTABLE RETURN {LIMA_HOUR.format('t')};
-            CREATE CAST (timestamptz AS int) WITH FUNCTION hour_of;
+            CREATE CAST (timestamptz AS int) WITH FUNCTION hour_of; CREATE TYPE unrelated AS (s text);
+            CREATE FUNCTION other(timestamptz) RETURNS unrelated IMMUTABLE RETURN ROW(current_setting('work_mem'))::unrelated;
+            CREATE CAST (timestamptz AS unrelated) WITH FUNCTION other;
             CREATE TABLE hours (t timestamptz, hour int GENERATED ALWAYS AS (t::int) STORED); INSERT INTO hours VALUES ({NOON})""")
         c.says(f"zones load {zone_data.make(f'{c[1].dir}/zones', '2099a', MOVED)}", 0)
         await_that(lambda: query(casting, "SELECT hour FROM hours") == [(21,)], "the column follows its cast")
