@@ -120,6 +120,37 @@ struct status *align_properties(struct migration *m, struct steps *late, struct 
     return schema_run_early(m, steps, f);
 }
 
+/* A dump shows only the foreign key of the topmost table, which may be NOT VALID while a partition's
+ * copy is valid. A copy can have another name on each server, so it is known by that key. */
+struct status *align_validation(struct migration *m)
+{
+    static const char copies[] =
+        "WITH RECURSIVE keys AS (SELECT c.oid, conrelid, conname, convalidated, 0 AS depth,"
+        " name AS top, conname AS top_key FROM " RELATIONS " JOIN pg_constraint c"
+        " ON conrelid = r.oid WHERE contype = 'f' AND conparentid = 0 AND NOT convalidated"
+        " UNION ALL SELECT c.oid, c.conrelid, c.conname, c.convalidated, depth + 1, top, top_key"
+        " FROM keys k JOIN pg_constraint c ON c.conparentid = k.oid AND c.conrelid <> k.conrelid)"
+        " SELECT name, top, top_key, conname, convalidated, depth FROM " RELATIONS
+        " JOIN keys ON conrelid = r.oid";
+    SCOPED_ARENA(a);
+    SCOPED_ROWS(valid);
+    SCOPED_ROWS(r);
+    TRY(sql_rows(&m->source, &valid, "SELECT json_agg(c) FROM (%s) c WHERE convalidated", copies));
+    if (rows_text(&valid, 0, 0) == NULL) {
+        return NULL;
+    }
+    TRY(sql_rows(&m->cluster, &r,
+                 "SELECT format('ALTER TABLE %%s VALIDATE CONSTRAINT %%I', name, conname)"
+                 " FROM (%s) c JOIN json_to_recordset(%s) AS s (name text, top text, top_key name)"
+                 " USING (name, top, top_key) WHERE NOT convalidated ORDER BY depth DESC, 1",
+                 copies, sql_literal(a, rows_text(&valid, 0, 0))));
+    for (int i = 0; i < r.count; i++) {
+        const char *sql = rows_text(&r, i, 0);
+        TRY(status_wrap(sql_run(&m->cluster, "%s", sql), "%s", sql));
+    }
+    return NULL;
+}
+
 /* A dump does not show all inherited constraints, and a step is skipped if a partition has got its
  * parent's foreign key under the step's name. So this asks the catalogs. */
 struct status *align_check_enforcement(struct migration *m)

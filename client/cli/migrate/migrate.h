@@ -435,6 +435,8 @@ struct status *carry_changes(struct migration *m) STATUS_MUST_CHECK;
  * `late`, it aligns only what pg_dump's script relies on. */
 struct status *align_properties(struct migration *m, struct steps *late,
                                 struct findings *f) STATUS_MUST_CHECK;
+/* Validates the partitions' copies of foreign keys that are valid on the source. */
+struct status *align_validation(struct migration *m) STATUS_MUST_CHECK;
 /* Names the constraints that only one server enforces, in an error or with --partial in a warning. */
 struct status *align_check_enforcement(struct migration *m) STATUS_MUST_CHECK;
 

@@ -239,6 +239,7 @@ static struct status *advance(struct migration *m)
         TRY(schema_run_late(m));
         TRY(not_null_tighten(m)); /* Partitions have been attached. */
         TRY(not_null_check(m));
+        TRY(align_validation(m));
         TRY(align_check_enforcement(m));
         TRY(state_save(m, STAGE_FOLLOWING));
         TRY(stream_resume(m, &m->source));

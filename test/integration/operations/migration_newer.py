@@ -150,6 +150,22 @@ def foreign_keys_of_one_name(pg: Postgres, cluster: Cluster) -> None:
     m.run("abort")
 
 
+def partitions_with_valid_keys(pg: Postgres, cluster: Cluster) -> None:
+    """pg_dump writes only the parent's foreign key, which is NOT VALID."""
+    if pg.major < 18:
+        return
+    m = source_with(pg, cluster, "validated", """CREATE TABLE r (id int PRIMARY KEY); INSERT INTO r VALUES (1);
+        CREATE TABLE p (id int PRIMARY KEY, x int) PARTITION BY LIST (id); CREATE TABLE p1 PARTITION OF p FOR VALUES IN (1);
+        CREATE TABLE p2 PARTITION OF p FOR VALUES IN (2); CREATE TABLE q PARTITION OF p DEFAULT PARTITION BY LIST (id);
+        CREATE TABLE q1 PARTITION OF q DEFAULT; INSERT INTO p VALUES (1, 1), (2, 2), (3, 1);
+        ALTER TABLE p1 ADD CONSTRAINT own FOREIGN KEY (x) REFERENCES r;
+        ALTER TABLE p ADD CONSTRAINT f FOREIGN KEY (x) REFERENCES r NOT VALID""")
+    expect_carried(m)
+    query(m.on_source(), "ALTER TABLE q VALIDATE CONSTRAINT f")
+    expect_carried(m)
+    m.run("abort")
+
+
 def deploy(m: Migration, sql: str) -> None:
     for conn in m.on_source(), m.in_cluster():
         query(conn, "SET default_transaction_read_only = off")
@@ -241,4 +257,5 @@ def remedies_for_generated_columns(pg: Postgres, cluster: Cluster) -> None:
 
 
 CASES = [constraints_of_18, virtual_columns, children_are_stricter, identity_is_lost, identities_of_18,
-         way_back_and_constraints, remedies_for_generated_columns, order_of_inherited_columns, foreign_keys_of_one_name]
+         way_back_and_constraints, remedies_for_generated_columns, order_of_inherited_columns, foreign_keys_of_one_name,
+         partitions_with_valid_keys]
