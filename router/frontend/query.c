@@ -17,6 +17,7 @@
 #include "batch.h"
 #include "catalog/site.h"
 #include "frontend_limits.h"
+#include "session/activity.h"
 #include "session/bound_portals.h"
 #include "session/retry/blocked.h"
 #include "session/row_binding.h"
@@ -66,6 +67,7 @@ void conn_put_search_path(struct conn *c)
 
 static void ready(struct conn *c)
 {
+    session_awaits_ready(c->session, false);
     if (!c->is_ending || ends_after_commit(c)) {
         conn_put_notifications(c);
         conn_put_search_path(c);
@@ -884,6 +886,9 @@ static void extended_failed(struct fiber *f, struct conn *c, struct status *st)
 static void extended(struct fiber *f, struct conn *c, const struct message *m)
 {
     struct status *st;
+    if (m->type != 'D' && m->type != 'C') {
+        session_awaits_ready(c->session, true);
+    }
     switch (m->type) {
     case 'P':
         st = parse_message(f, c, m->body);

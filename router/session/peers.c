@@ -1,6 +1,7 @@
 /* See peers.h. */
 #include "peers.h"
 
+#include "activity.h"
 #include "base/mem.h"
 #include "base/scoped.h"
 #include "metadata/node_slots.h"
@@ -216,12 +217,18 @@ static char *query_shown(struct arena *a, const char *sql)
     return arena_strndup(a, text.data, text.len);
 }
 
+void session_awaits_ready(struct session *s, bool awaits)
+{
+    s->activity.awaits_ready = awaits;
+}
+
 static Sherd__V1__SessionView *view_of(struct arena *a, struct session *s)
 {
     const struct session_activity *doing = &s->activity;
     bool is_idle = s->running == NULL;
-    /* A transaction without BEGIN is active until its Sync, as in PostgreSQL. */
-    bool is_active = !is_idle || (s->state != STATE_IDLE && !session_in_block(s));
+    /* A pipeline of libsherd has no ReadyForQuery, and is active until it commits. */
+    bool is_active =
+        !is_idle || doing->awaits_ready || (s->state != STATE_IDLE && !session_in_block(s));
     const char *application = session_setting(s, "application_name");
     Sherd__V1__SessionView *v = ARENA_NEW(a, Sherd__V1__SessionView);
     sherd__v1__session_view__init(v);
@@ -238,7 +245,9 @@ static Sherd__V1__SessionView *view_of(struct arena *a, struct session *s)
     }
     v->client = arena_strdup(a, s->client);
     v->connected_us = doing->connected_us;
-    v->txn_us = (is_active && doing->sender == NULL) || session_in_block(s) ? s->txn_now_us : 0;
+    bool is_in_txn = session_is_failed(s) ? s->savepoint_count > 0
+                                          : (is_active && doing->sender == NULL) || session_in_block(s);
+    v->txn_us = is_in_txn ? s->txn_now_us : 0;
     v->query_us = doing->began_us;
     v->changed_us = is_active ? doing->began_us : doing->ended_us;
     v->state = arena_strdup(a, is_active              ? "active"

@@ -1086,8 +1086,13 @@ static struct status *execute_portal(struct fiber *f, struct session *s, struct 
         p->exec.rows_wanted = plan_writes(p->plan) ? 0 : max_rows;
         max_rows = 0;
     }
+    bool waits_for_sync = s->state == STATE_PIPE && plan_procedure(p->plan) != NULL;
     struct status *st = portal_run(f, p, max_rows > 0 ? max_rows : goes_on ? INT64_MAX : -1, sink);
     st = watch_end(s, st);
+    if (st != NULL && waits_for_sync && strcmp(st->sqlstate, "2D000") == 0) {
+        st = status_hint(st, "A procedure can end its transaction only if it is alone in it. Send "
+                             "Sync together with its Execute, or send CALL as a simple query.");
+    }
     bool is_cut = p->most > 0 && p->run.told.rows == (uint64_t)p->most;
     *out_suspended = st == NULL && (p->state != PORTAL_DONE || is_cut);
     if (st == NULL && !*out_suspended) {

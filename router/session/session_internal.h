@@ -429,6 +429,7 @@ struct session_activity { /* for observe/ */
     bool is_txn_audited; /* the audit log is to hear how its transaction ends */
     bool is_txn_notable; /* and that is no routine line */
     bool is_asleep;
+    bool awaits_ready;   /* see activity.h */
     bool is_sampled; /* by auto_explain.sample_rate: the client's statement, and those within it */
     const Sherd__V1__SenderView *sender; /* of a replication connection; or NULL */
     char query[1024]; /* how it begins */

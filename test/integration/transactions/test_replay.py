@@ -14,7 +14,7 @@ import psycopg2
 
 from cluster import Cluster, query
 from server import await_that
-from wire import Wire, row
+from wire import Wire, fields, row
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "clients"))
 from sherd_grpc import Client  # noqa: E402
@@ -400,6 +400,7 @@ def flushed_portals(c):
     read, pid = "SELECT sum(v) FROM t", w.rows("SELECT pg_backend_pid()")[0][0]
     activity = f"SELECT state, xact_start IS NOT NULL FROM pg_stat_activity WHERE pid = {pid}"
     other = fresh(c, 2)
+    query(other, "SET default_transaction_isolation = 'READ COMMITTED'")  # Otherwise PostgreSQL fails the INSERT with 40001.
     for level, begin, sql in itertools.product(("READ COMMITTED", "SERIALIZABLE"), ("", "BEGIN"),
                                                (read, f"INSERT INTO t SELECT 3, ({read}) RETURNING v")):
         query(other, "DELETE FROM t WHERE id = 3; UPDATE t SET v = id")
@@ -409,16 +410,33 @@ def flushed_portals(c):
         query(other, "UPDATE t SET v = v + 1")
         is_later = level == "READ COMMITTED" and sql != read
         check(flush((b"E", bytes(5)), last=b"C"), ["5" if is_later else "3"], f"{level}, {begin}, {sql}")
-        if not begin:
-            check(query(other, activity), [("active", True)], "before Sync")
+        check(query(other, activity), [("active", True)], "before Sync")
+        w.send((b"S", b""))
+        w.until(b"Z")
+        check(query(other, activity), [("idle in transaction", True) if begin else ("idle", False)], "after Sync")
+        w.rows("ROLLBACK")
+    for sql, count, last, in_transaction in (read, 1, b"1", True), ("COMMIT", 3, b"C", False), ("SELECT 1 / 0", 3, b"E", False):
+        w.rows("BEGIN")
+        flush(*Wire.statement(sql, describe=False)[:count], last=last)
+        check(query(other, activity), [("active", in_transaction)], f"{sql} before Sync")
         w.send((b"S", b""))
         w.until(b"Z")
         w.rows("ROLLBACK")
-        check(query(other, activity), [("idle", False)], "after Sync")
+        check(query(other, activity), [("idle", False)], f"after {sql}")
     w.rows("CREATE PROCEDURE commits() LANGUAGE plpgsql AS 'BEGIN COMMIT; END'")
     flush(*Wire.statement("CALL commits()", describe=False)[:2], last=b"2")
     w.send((b"E", bytes(5)), (b"S", b""))
     check([kind for kind, _ in w.until(b"Z")], [b"C", b"Z"], "a procedure that commits")
+    w.close()
+
+
+def procedure_without_sync(c):
+    """PostgreSQL runs it. The error has to say what to send instead."""
+    w = Wire(c.port)
+    w.rows("CREATE PROCEDURE rolls_back() LANGUAGE plpgsql AS 'BEGIN ROLLBACK; END'")
+    w.send(*Wire.statement("CALL rolls_back()", describe=False)[:3], (b"H", b""))
+    error = fields(w.until(b"E")[-1][1])
+    check((error["C"], "Send Sync together" in error["H"]), ("2D000", True), "the refusal")
     w.close()
 
 
@@ -691,8 +709,8 @@ def main():
     with Cluster(1) as c:
         query(c.connect(), "ALTER SYSTEM SET sherd.reserve_reads = off")  # Writers would wait instead of causing a replay.
         for test in (same_results, other_results, switched_off, savepoints, told_in_reports, told_by_constraints, gives_way, sequences,
-                     own_effects, copies, portals, bound_portals, flushed_portals, portals_without_a_plan, cursors, locking_cursors,
-                     locked_rows, over_grpc, moved_elsewhere):
+                     own_effects, copies, portals, bound_portals, flushed_portals, procedure_without_sync, portals_without_a_plan,
+                     cursors, locking_cursors, locked_rows, over_grpc, moved_elsewhere):
             test(c)
             print(f"{test.__name__}: ok", flush=True)
     for test in (leader_lost, snapshot_kept, leader_lost_in_copy):

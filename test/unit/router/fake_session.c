@@ -8,6 +8,7 @@
 #include "pgwire.h"
 #include "router/forward.h"
 #include "router/router.h"
+#include "session/activity.h"
 #include "session/bound_portals.h"
 #include "session/retry/blocked.h"
 #include "session/row_binding.h"
@@ -369,6 +370,10 @@ struct status *session_sync(struct fiber *f, struct session *s)
         close_portals(s);
     }
     return NULL;
+}
+
+void session_awaits_ready(struct session *, bool)
+{
 }
 
 void session_expect_sync(struct session *s)
