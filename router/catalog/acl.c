@@ -129,7 +129,7 @@ struct acl_object acl_of_column(const struct acl_object *table, uint32_t attnum)
 
 struct acl_object acl_of_system(uint32_t database, const struct system_table *t)
 {
-    /* These show passwords' verifiers, values of anybody's rows, or the whole cluster's activity.
+    /* These show verifiers, login rules, values of anybody's rows, or the whole cluster's activity.
      * Those of configuration files, shared memory and I/O are empty, and closed as in PostgreSQL. */
     static const struct {
         const char *name;
@@ -137,6 +137,7 @@ struct acl_object acl_of_system(uint32_t database, const struct system_table *t)
     } closed[] = {{"pg_authid", ROLE_FIRST},
                   {"pg_shadow", ROLE_FIRST},
                   {"pg_file_settings", ROLE_FIRST},
+                  {"pg_hba_file_rules", ROLE_FIRST},
                   {"pg_ident_file_mappings", ROLE_FIRST},
                   {"pg_statistic", ROLE_FIRST},
                   {"pg_largeobject", ROLE_FIRST},

@@ -32,7 +32,8 @@ SYSTEM_LATE_VIEWS(VIEW)
 #schema, #name, oid, sizeof(columns_##schema##_##name) / sizeof(struct system_column),         \
         columns_##schema##_##name
 #define ROW(schema, name, oid, kind, fill, ...)                                                    \
-    {HEAD(schema, name, oid), .is_empty = __builtin_strcmp(#fill, "nothing") == 0},
+    {HEAD(schema, name, oid), .is_empty = __builtin_strcmp(#fill, "nothing") == 0,                 \
+     .is_late = IS_LATE_TABLE(name)},
 #define X(name, type, value) "(" value ")::pg_catalog." #type " AS " #name ", "
 #define VIEW(schema, name, oid, from, columns)                                                     \
     {HEAD(schema, name, oid), .query = "SELECT " columns "1 FROM " from},
@@ -62,6 +63,7 @@ bool system_table_shows_catalog(const struct system_table *t)
         "pg_language",
         "pg_opclass",
         "pg_settings",
+        "pg_hba_file_rules",
         "pg_stat_activity",
         "pg_stat_replication",
         "sherd_nodes",

@@ -115,6 +115,9 @@
     V(information_schema, udt_privileges, 13445, TYPE_GRANTS("true"), TYPE_GRANT_COLUMNS) \
     V(information_schema, role_udt_grants, 13450, TYPE_GRANTS("false"), TYPE_GRANT_COLUMNS)
 
+/* Whether a relation of system_tables.h is late too. */
+#define IS_LATE_TABLE(name) (__builtin_strcmp(#name, "pg_hba_file_rules") == 0)
+
 /* The catalogs are not stored, so they have no statistics. */
 #define SYSTEM_EMPTY_COPIES(E) \
     E(pg_stat_sys_tables, 12152, pg_stat_all_tables) E(pg_stat_sys_indexes, 12188, pg_stat_all_indexes) \

@@ -52,6 +52,8 @@ static const struct change changes_17[] = {
     ADD("pg_database", dathasloginevt, BOOL, "datallowconn", FALSE),
     RENAME("pg_database", daticulocale, datlocale),
     ADD("pg_database", daticurules, TEXT, "datlocale", NULL),
+    ADD("pg_hba_file_rules", rule_number, INT4, "", NULL),
+    ADD("pg_hba_file_rules", file_name, TEXT, "rule_number", NULL),
     ADD("pg_ident_file_mappings", map_number, INT4, "", NULL),
     ADD("pg_ident_file_mappings", file_name, TEXT, "map_number", NULL),
     ADD("pg_prepared_statements", result_types, REGTYPE_ARRAY, "parameter_types", NULL),

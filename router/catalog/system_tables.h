@@ -112,6 +112,9 @@
       C(ftrelid, OID) C(ftserver, OID) C(ftoptions, TEXT_ARRAY)) \
     T(pg_catalog, pg_group, 12010, 'v', pg_group, \
       C(groname, NAME) C(grosysid, OID) C(grolist, OID_ARRAY)) \
+    T(pg_catalog, pg_hba_file_rules, 12114, 'v', pg_hba_file_rules, \
+      C(line_number, INT4) C(type, TEXT) C(database, TEXT_ARRAY) C(user_name, TEXT_ARRAY) \
+      C(address, TEXT) C(netmask, TEXT) C(auth_method, TEXT) C(options, TEXT_ARRAY) C(error, TEXT)) \
     T(pg_catalog, pg_index, 2610, 'r', pg_index, \
       C(indexrelid, OID) C(indrelid, OID) C(indnatts, INT2) C(indnkeyatts, INT2) \
       C(indisunique, BOOL) C(indnullsnotdistinct, BOOL) C(indisprimary, BOOL) \

@@ -45,11 +45,11 @@
       "Rows and index entries are stored in a key-value store, which has no pages, no TOAST and no vacuum.") \
     U("pg_ls_logdir pg_read_file pg_read_binary_file pg_rotate_logfile", "", "", \
       "SQL cannot read the files of a node. The console shows its log.") \
-    U("pg_config pg_hba_file_rules", \
+    U("pg_config", \
       "authentication_timeout config_file external_pid_file hba_file ident_file " \
       "oauth_validator_libraries ssl_c* ssl_dh_params_file ssl_ecdh_curve ssl_groups ssl_key_file ssl_p* " \
       "ssl_tls13_ciphers unix_socket_group unix_socket_permissions", \
-      "pg_config pg_hba_file_rules", \
+      "pg_config", \
       "A node is configured by sherd.yaml, which also has the rules for logins and the folder of certificates.") \
     U("", "bonjour* gss_accept_delegation krb_*", "", "Bonjour, GSSAPI and Kerberos are not supported.") \
     U("", "event_source log_destination log_file* log_line_prefix " \
@@ -68,7 +68,7 @@
       "output_plugin_libraries", "", \
       "A node loads no libraries and compiles no queries. pg_available_extensions lists what is built in.") \
     U("pg_stat_get_activity pg_stat_get_io pg_get_aios pg_get_shmem_allocations* pg_ident_file_mappings " \
-      "pg_prepared_statement pg_prepared_xact pg_timezone_abbrevs_*", "", "", \
+      "pg_hba_file_rules pg_prepared_statement pg_prepared_xact pg_timezone_abbrevs_*", "", "", \
       "Read the system view that PostgreSQL builds on this function, such as pg_stat_activity.") \
     U("pg_stat_reset_backend_stats pg_stat_have_stats pg_stat_reset_shared pg_stat_reset_single_function_counters", "", "", \
       "These figures are not collected. See pg_stat_statements and the metrics of the nodes.") \

@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 """A node on a host name, on IPv6, and on a Unix socket."""
 import os
+import pathlib
 import signal
 import socket
 import sys
@@ -44,6 +45,32 @@ def unix_socket():
         expect(s.stop() == 0 and not os.path.exists(f"{s.dir}/.s.PGSQL.{s.ports['sql']}"), s.text())
 
 
+def rules_are_listed():
+    with Server() as s:
+        secret = pathlib.Path(s.dir, "bind-password")
+        secret.write_text("hush")
+        secret.chmod(0o600)
+        s.values["sql.socket_dir"] = s.dir
+        s.values["sql.access"] = (
+            "[{network: 127.0.0.0/8, method: trust}, {user: +staff, database: shop, method: scram}, "
+            "{network: '::1', user: ann, method: ldap, url: 'ldap://127.0.0.1:1', base_dn: 'dc=a', bind_dn: 'cn=b', "
+            f"bind_password_file: '{secret}'}}, {{network: 'fd00::/9', method: reject}}]")
+        db = s.start().connect()
+        options = ["ldapurl=ldap://127.0.0.1:1", "ldapbasedn=dc=a", "ldapbinddn=cn=b", "ldapsearchfilter=(uid=$username)"]
+        wanted = [(1, "host", ["all"], ["all"], "127.0.0.0", "255.0.0.0", "trust", None, None),
+                  (2, "local", ["shop"], ["+staff"], None, None, "scram-sha-256", None, None),
+                  (2, "host", ["shop"], ["+staff"], "all", None, "scram-sha-256", None, None),
+                  (3, "host", ["all"], ["ann"], "::1", ":".join(["ffff"] * 8), "ldap", options, None),
+                  (4, "host", ["all"], ["all"], "fd00::", "ff80::", "reject", None, None)]
+        rows = query(db, "TABLE pg_hba_file_rules")
+        expect(rows == wanted, rows)
+        query(db, "SET sherd.postgres_version = 18")
+        rows = query(db, "TABLE pg_hba_file_rules")
+        expect(rows == [(row[0], None, *row) for row in wanted], rows)
+        query(db, "CREATE TABLE pg_hba_file_rules AS SELECT 1")
+        expect(query(db, "TABLE pg_hba_file_rules") == [(1,)], "the view hides a user's table")
+
+
 def default_socket():
     folder = "/var/run/postgresql" if os.access("/var/run/postgresql", os.W_OK) else "/tmp"
     with Server() as s:
@@ -61,4 +88,4 @@ def default_socket():
 
 if __name__ == "__main__":
     sys.exit(run_cases([("a name", lambda: two_nodes("localhost")), ("IPv6", lambda: two_nodes("::1")), ("a socket", unix_socket),
-                        ("the default socket", default_socket)]))
+                        ("the default socket", default_socket), ("the list of rules", rules_are_listed)]))
