@@ -140,6 +140,14 @@ static struct status *measure(struct fiber *f, struct router *r, const struct sp
     return NULL;
 }
 
+struct status *spans_add_own_bytes(struct fiber *f, struct router *r, const struct span_set *spans,
+                                   uint64_t *io_bytes)
+{
+    uint64_t now = 0;
+    TRY(meta_timestamp(f, r->meta, &now));
+    return measure(f, r, spans, now, false, io_bytes);
+}
+
 struct own_tables {
     struct span_set spans;
     uint32_t database_id;
@@ -161,11 +169,9 @@ static struct status *measure_own(struct fiber *f, struct router *r, const struc
 {
     SCOPED_ARENA(a);
     struct own_tables x = {.spans.a = a, .database_id = database_id};
-    uint64_t now = 0;
     catalog_each_table(c, add_table, &x);
     TRY(x.st);
-    TRY(meta_timestamp(f, r->meta, &now));
-    return measure(f, r, &x.spans, now, false, io_bytes);
+    return spans_add_own_bytes(f, r, &x.spans, io_bytes);
 }
 
 /* The latest moment of a layer that is below the limit, or 0. */

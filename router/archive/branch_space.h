@@ -29,6 +29,11 @@ struct branch_space { /* estimates, for one replica */
     uint64_t dropped_bytes; /* the part of the pinned bytes that is of dropped indexes */
 };
 
+struct span_set;
+/* Adds the bytes that the spans have now, without old versions and without the rows of a base. */
+struct status *spans_add_own_bytes(struct fiber *f, struct router *r, const struct span_set *spans,
+                                   uint64_t *io_bytes) STATUS_MUST_CHECK;
+
 /* It calls each shard that has keys of the branch, and those of its layers once for each moment. */
 struct status *branch_measure(struct fiber *f, struct router *r, const struct catalog *c,
                               const struct branch_entry *b,

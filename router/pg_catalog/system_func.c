@@ -673,8 +673,7 @@ static struct status *fn_relation_filenode(struct call *q)
 
 static struct status *size_of(struct call *q, uint32_t db)
 {
-    *q->out = datum_int(0);
-    return database_bytes(q->f, &q->x->env, db, &q->out->i);
+    return database_bytes(q->f, &q->x->env, db, q->out);
 }
 
 static struct status *fn_relation_size(struct call *q)

@@ -2,10 +2,13 @@
 #include "system_sizes.h"
 
 #include "api/disk_text.h"
+#include "archive/branch_space.h"
 #include "base/mem.h"
 #include "base/scoped.h"
+#include "ddl/copy/branch_spans.h"
 #include "metadata/bases.h"
 #include "metadata/table_ids.h"
+#include "metadata/uncataloged.h"
 #include "router_internal.h"
 #include "schema/branches.h"
 #include "stats/live_size.h"
@@ -18,24 +21,41 @@
 enum { KEPT_MS = 100, LOOK_MS = 5000, REST_MS = 30000 };
 enum { LARGE_SHARD_BYTES = 64 << 20 }; /* Beyond this, the rows in memtables hardly count. */
 
+/* The measured sizes of databases are kept for so many times as long as it took to measure them all. */
+enum { MEASURED_KEPT_FACTOR = 50, MEASURED_KEPT_MAX_MS = 30000 };
+
 struct table_size {
     uint32_t id, database_id;
-    double on_disk; /* its equal shares */
     bool is_heir; /* It has the id of a dropped temporary table, whose bytes may still be there. */
+    bool has_shared_shard;
 };
 
 struct shard_size {
     uint64_t id;
     double on_disk, logical;
     uint32_t only_table; /* 0: it has the bytes of several */
+    bool is_shared;      /* by several databases */
+};
+
+struct database_size {
+    uint64_t id;
+    double unshared; /* the bytes of the shards that it has alone */
+    double measured; /* with those in shared shards; negative if they are not known */
+};
+
+struct measurements {
+    uint64_t first_ns, spent_ns;
 };
 
 struct table_sizes {
     uint64_t revision, until_ns;
     uint64_t rest_ns; /* after a shard has not answered, no shard is asked until then */
-    size_t n, nshards;
-    struct shard_size *shards; /* by id; they lie behind v */
-    struct table_size v[];
+    struct measurements measurements;
+    double on_disk; /* of all shards with tables */
+    size_t n, nshards, ndatabases;
+    struct table_size *v;
+    struct database_size *databases; /* by id */
+    struct shard_size shards[];      /* by id; the other two arrays lie behind them */
 };
 
 struct survey {
@@ -46,7 +66,20 @@ struct survey {
     struct table_sizes *sizes;
     const struct base_map *bases;
     struct kept_tables kept;
+    bool has_dropped_database; /* whose rows are still kept */
 };
+
+/* For the structures that begin with such an id. */
+static int by_id(const void *x, const void *y)
+{
+    uint64_t a = *(const uint64_t *)x, b = *(const uint64_t *)y;
+    return (a > b) - (a < b);
+}
+
+static struct database_size *database_in(const struct table_sizes *s, uint64_t id)
+{
+    return bsearch(&id, s->databases, s->ndatabases, sizeof(*s->databases), by_id);
+}
 
 static double shard_bytes(const Sherd__V1__MetaStatusReply *s, uint64_t shard_id, bool is_logical)
 {
@@ -74,33 +107,61 @@ static bool has_keys_of(const struct shard_info *s, const struct key_span *range
     return false;
 }
 
-/* Dropped tables that branches keep take their shares too. A branch's table with a base takes none in
- * a shard with layers, since the rows there are mostly the layers'. */
+static bool lies_in_one_table(const struct shard_info *s)
+{
+    return s->start.len >= sizeof(uint32_t) && s->end.len >= sizeof(uint32_t) &&
+           get_u32(s->start.data) == get_u32(s->end.data);
+}
+
+/* Dropped tables that branches keep are in a shard too. A branch's table with a base does not count as
+ * an owner of a shard with layers, since the rows there are mostly the layers'. */
 static bool add_shard(void *ctx, const struct shard_info *s)
 {
     struct survey *z = ctx;
-    size_t count = 0;
-    bool has_layers = base_map_names(z->bases, s->start, s->end);
-    for (size_t i = 0; i < z->sizes->n; i++) {
-        if (has_keys_of(s, z->ranges[i], z->nranges[i]) &&
-            !(has_layers && base_map_owner(z->bases, z->sizes->v[i].id) != 0)) {
-            z->here[count++] = i;
-        }
-    }
-    size_t shares = count;
-    for (int i = 0; has_layers && i < z->kept.n; i++) {
-        shares += has_keys_of(s, z->kept.v[i].spans, z->kept.v[i].span_count);
-    }
+    struct table_size *tables = z->sizes->v;
     struct shard_size *size = &z->sizes->shards[z->sizes->nshards++];
     *size = (struct shard_size){.id = s->shard_id,
                                 .on_disk = shard_bytes(z->status, s->shard_id, false),
-                                .logical = shard_bytes(z->status, s->shard_id, true)};
+                                .logical = shard_bytes(z->status, s->shard_id, true),
+                                .is_shared = z->has_dropped_database && !lies_in_one_table(s)};
+    size_t count = 0, owners = 0;
+    bool has_layers = base_map_names(z->bases, s->start, s->end);
+    for (size_t i = 0; i < z->sizes->n; i++) {
+        if (!has_keys_of(s, z->ranges[i], z->nranges[i])) {
+            continue;
+        }
+        z->here[count++] = i;
+        size->is_shared |= tables[i].database_id != tables[z->here[0]].database_id;
+        if (has_layers && base_map_owner(z->bases, tables[i].id) != 0) {
+            size->is_shared = true;
+        } else {
+            owners++;
+            size->only_table = tables[i].is_heir ? 0 : tables[i].id;
+        }
+    }
+    for (int i = 0; has_layers && i < z->kept.n; i++) {
+        bool is_here = has_keys_of(s, z->kept.v[i].spans, z->kept.v[i].span_count);
+        owners += is_here;
+        size->is_shared |= is_here;
+    }
+    size->only_table = owners == 1 ? size->only_table : 0;
     for (size_t i = 0; i < count; i++) {
-        struct table_size *t = &z->sizes->v[z->here[i]];
-        t->on_disk += size->on_disk / (double)shares;
-        size->only_table = shares == 1 && !t->is_heir ? t->id : 0;
+        tables[z->here[i]].has_shared_shard |= size->is_shared;
+    }
+    if (count > 0) {
+        struct database_size *db = database_in(z->sizes, tables[z->here[0]].database_id);
+        z->sizes->on_disk += size->on_disk;
+        if (db != NULL && !size->is_shared) {
+            db->unshared += size->on_disk;
+        }
     }
     return true;
+}
+
+static bool note_any(void *ctx, struct slice, struct slice, uint64_t)
+{
+    *(bool *)ctx = true;
+    return false;
 }
 
 static bool count_shard(void *ctx, const struct shard_info *)
@@ -109,10 +170,33 @@ static bool count_shard(void *ctx, const struct shard_info *)
     return true;
 }
 
-static int by_id(const void *x, const void *y)
+static struct table_sizes *sizes_create(size_t n, size_t nshards, struct database_list databases)
 {
-    uint64_t a = ((const struct shard_size *)x)->id, b = ((const struct shard_size *)y)->id;
-    return (a > b) - (a < b);
+    size_t ndatabases = (size_t)databases.n;
+    struct table_sizes *s = mem_alloc(sizeof(*s) + sizeof(*s->shards) * nshards +
+                                      sizeof(*s->databases) * ndatabases + sizeof(*s->v) * n);
+    *s = (struct table_sizes){
+        .n = n, .ndatabases = ndatabases, .databases = (void *)(s->shards + nshards)};
+    s->v = (void *)(s->databases + ndatabases);
+    for (size_t i = 0; i < ndatabases; i++) {
+        s->databases[i] = (struct database_size){.id = databases.v[i]->id, .measured = -1};
+    }
+    qsort(s->databases, ndatabases, sizeof(*s->databases), by_id);
+    return s;
+}
+
+static void keep_measurements(struct table_sizes *s, const struct table_sizes *old, uint64_t now_ns)
+{
+    uint64_t age_ns = now_ns - old->measurements.first_ns;
+    if (age_ns >= old->measurements.spent_ns * MEASURED_KEPT_FACTOR ||
+        age_ns >= ms_to_ns(MEASURED_KEPT_MAX_MS)) {
+        return;
+    }
+    s->measurements = old->measurements;
+    for (size_t i = 0; i < s->ndatabases; i++) {
+        const struct database_size *was = database_in(old, s->databases[i].id);
+        s->databases[i].measured = was != NULL ? was->measured : -1;
+    }
 }
 
 static struct status *renew(struct fiber *f, const struct plan_env *env)
@@ -128,9 +212,8 @@ static struct status *renew(struct fiber *f, const struct plan_env *env)
                        .ranges = ARENA_ARRAY(a, struct key_span *, n + 1),
                        .nranges = ARENA_ARRAY(a, int, n + 1),
                        .here = ARENA_ARRAY(a, size_t, n + 1),
-                       .sizes = mem_alloc(sizeof(*z.sizes) + sizeof(*z.sizes->v) * n +
-                                          sizeof(*z.sizes->shards) * nshards)};
-    *z.sizes = (struct table_sizes){.n = n, .shards = (void *)(z.sizes->v + n)};
+                       .sizes = sizes_create(n, nshards, databases_of(env->catalog, a))};
+    meta_scan(r->meta, slice_str(META_PREFIX_KEPT_DATABASE), note_any, &z.has_dropped_database);
     z.bases = meta_base_map(r->meta);
     z.kept = branches_kept_tables(r->meta, env->catalog, a);
     for (size_t i = 0; i < n; i++) {
@@ -146,7 +229,10 @@ static struct status *renew(struct fiber *f, const struct plan_env *env)
     qsort(z.sizes->shards, z.sizes->nshards, sizeof(*z.sizes->shards), by_id);
     z.sizes->revision = catalog_revision(env->catalog);
     z.sizes->until_ns = loop_clock_ns(r->loop) + ms_to_ns(KEPT_MS);
-    z.sizes->rest_ns = r->table_sizes != NULL ? r->table_sizes->rest_ns : 0;
+    if (r->table_sizes != NULL) {
+        z.sizes->rest_ns = r->table_sizes->rest_ns;
+        keep_measurements(z.sizes, r->table_sizes, loop_clock_ns(r->loop));
+    }
     mem_free(r->table_sizes);
     r->table_sizes = z.sizes;
     return NULL;
@@ -161,17 +247,41 @@ static struct status *need_sizes(struct fiber *f, const struct plan_env *env)
     return is_kept ? NULL : renew(f, env);
 }
 
-struct status *database_bytes(struct fiber *f, const struct plan_env *env, uint32_t database_id,
-                              int64_t *out)
+/* ---- asking shards ---- */
+
+struct look {
+    uint64_t outer_ns, limit_ns; /* deadlines: the caller's, and that for the shards */
+};
+
+/* Unless it fails, look_end() must follow. */
+static struct status *look_begin(struct fiber *f, struct router *r, struct look *out)
 {
-    TRY(need_sizes(f, env));
-    const struct table_sizes *s = env->router->table_sizes;
-    double bytes = 0;
-    for (size_t i = 0; i < s->n; i++) {
-        bytes += database_id == 0 || s->v[i].database_id == database_id ? s->v[i].on_disk : 0;
+    uint64_t outer = fiber_deadline(f), limit = loop_clock_ns(r->loop) + ms_to_ns(LOOK_MS);
+    *out = (struct look){outer, limit};
+    if (loop_clock_ns(r->loop) < r->table_sizes->rest_ns) {
+        return status_new(UNAVAILABLE, "a shard has not answered lately");
     }
-    *out = llround(bytes);
-    return fiber_check(f);
+    fiber_set_deadline(f, outer != 0 && outer < limit ? outer : limit);
+    return NULL;
+}
+
+static struct status *look_end(struct fiber *f, struct router *r, struct look l, struct status *st)
+{
+    fiber_set_deadline(f, l.outer_ns);
+    if (st != NULL && loop_clock_ns(r->loop) >= l.limit_ns) {
+        r->table_sizes->rest_ns = loop_clock_ns(r->loop) + ms_to_ns(REST_MS);
+    }
+    return st;
+}
+
+/* A shard that does not answer is no error. Consumes st. */
+static struct status *forgive_silence(struct fiber *f, struct status *st)
+{
+    if (status_is(st, STATUS_TIMEOUT) || status_is(st, STATUS_UNAVAILABLE)) {
+        status_free(st);
+        return fiber_check(f); /* The statement's own time may be over. */
+    }
+    return st;
 }
 
 /* ---- the parts of a table ---- */
@@ -288,19 +398,12 @@ static bool is_needed(const struct measure *m, size_t index)
 static struct status *sample_piece(struct fiber *f, struct measure *m, struct piece *p)
 {
     struct router *r = m->router;
-    if (loop_clock_ns(r->loop) < r->table_sizes->rest_ns) {
-        return status_new(UNAVAILABLE, "a shard has not answered lately");
-    }
-    uint64_t outer = fiber_deadline(f), limit = loop_clock_ns(r->loop) + ms_to_ns(LOOK_MS);
-    fiber_set_deadline(f, outer != 0 && outer < limit ? outer : limit);
+    struct look look;
+    TRY(look_begin(f, r, &look));
     struct status *st = live_size_of_span(f, r, m->table->id, &p->span, &p->keys, &p->bytes);
-    fiber_set_deadline(f, outer);
-    if (st != NULL && loop_clock_ns(r->loop) >= limit) {
-        r->table_sizes->rest_ns = loop_clock_ns(r->loop) + ms_to_ns(REST_MS);
-    }
     m->row_keys += p->index == 0 ? p->keys : 0;
     m->row_bytes += p->index == 0 ? p->bytes : 0;
-    return st;
+    return look_end(f, r, look, st);
 }
 
 /* The n pieces of one shard. If it has no other table, they also share its old row versions. */
@@ -384,9 +487,75 @@ struct status *relation_bytes(struct fiber *f, const struct plan_env *env,
                         .bytes = ARENA_ARRAY(a, double, t->n_indexes + 1)};
     struct status *st = measure_table(f, &m);
     *out = st == NULL ? datum_int(chosen_bytes(&m)) : DATUM_NULL;
-    if (status_is(st, STATUS_TIMEOUT) || status_is(st, STATUS_UNAVAILABLE)) {
-        status_free(st);
-        return fiber_check(f); /* The statement's own time may be over. */
+    return forgive_silence(f, st);
+}
+
+/* ---- databases ---- */
+
+/* The parts of the database's indexes that lie in shared shards. */
+static struct status *find_shared_spans(const struct plan_env *env, uint32_t database_id,
+                                        struct span_set *out)
+{
+    const struct table_sizes *s = env->router->table_sizes;
+    struct measure m = {.arena = out->a, .router = env->router};
+    for (const struct table_size *t = s->v; t < s->v + s->n; t++) {
+        bool is_wanted = t->database_id == database_id && t->has_shared_shard;
+        m.table = is_wanted ? catalog_table_by_id(env->catalog, t->id) : NULL;
+        if (m.table == NULL) {
+            continue;
+        }
+        m.pieces.n = 0;
+        TRY(cut_pieces(&m));
+        for (const struct piece *p = m.pieces.v; p < m.pieces.v + m.pieces.n; p++) {
+            if (p->shard.is_shared) {
+                TRY(ARENA_ROOM(out->a, out));
+                out->v[out->n++] = (struct owned_span){.start = p->span.start, .end = p->span.end};
+            }
+        }
     }
-    return st;
+    return NULL;
+}
+
+static struct status *add_shared_bytes(struct fiber *f, const struct plan_env *env,
+                                       uint32_t database_id, double *io_bytes)
+{
+    SCOPED_ARENA(a);
+    struct router *r = env->router;
+    struct span_set spans = {.a = a};
+    uint64_t began_ns = loop_clock_ns(r->loop), bytes = 0;
+    TRY(find_shared_spans(env, database_id, &spans));
+    if (spans.n == 0) {
+        return NULL;
+    }
+    struct look look;
+    TRY(look_begin(f, r, &look));
+    TRY(look_end(f, r, look, spans_add_own_bytes(f, r, &spans, &bytes)));
+    *io_bytes += (double)bytes;
+    struct table_sizes *s = r->table_sizes; /* Another fiber may have renewed them meanwhile. */
+    struct database_size *db = database_in(s, database_id);
+    if (db != NULL) {
+        db->measured = *io_bytes;
+        s->measurements.first_ns =
+            s->measurements.first_ns != 0 ? s->measurements.first_ns : began_ns;
+        s->measurements.spent_ns += loop_clock_ns(r->loop) - began_ns;
+    }
+    return NULL;
+}
+
+struct status *database_bytes(struct fiber *f, const struct plan_env *env, uint32_t database_id,
+                              struct datum *out)
+{
+    TRY(need_sizes(f, env));
+    const struct table_sizes *s = env->router->table_sizes;
+    const struct database_size *db = database_in(s, database_id);
+    double bytes = database_id == 0 ? s->on_disk : 0;
+    struct status *st = NULL;
+    if (db != NULL && db->measured >= 0 && !env->avoids_catalog_shortcuts) {
+        bytes = db->measured;
+    } else if (db != NULL) {
+        bytes = db->unshared;
+        st = add_shared_bytes(f, env, database_id, &bytes);
+    }
+    *out = st == NULL ? datum_int(llround(bytes)) : DATUM_NULL;
+    return st == NULL ? fiber_check(f) : forgive_silence(f, st);
 }

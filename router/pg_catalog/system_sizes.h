@@ -4,15 +4,18 @@
  * The sizes of the shards come from their last heartbeats. A loop keeps them for 100 ms, unless the switch
  * catalog_shortcuts is off. A large shard with a single index counts whole. In any other shard, each index
  * is measured by a sample (stats/live_size.h).
+ *
+ * A database counts a shard whole if no other has keys there. A shared shard is asked for the sizes of the
+ * database's indexes, about a thousand in a call. The more time that has taken, the longer a loop keeps the results.
  */
 #ifndef ROUTER_PG_CATALOG_SYSTEM_SIZES_H
 #define ROUTER_PG_CATALOG_SYSTEM_SIZES_H
 
 #include "router/env.h"
 
-/* Of all databases if database_id is 0. Each table takes an equal share of its shards. */
+/* Of all databases if database_id is 0. It can be NULL, as in relation_bytes(). */
 struct status *database_bytes(struct fiber *f, const struct plan_env *env, uint32_t database_id,
-                              int64_t *out) STATUS_MUST_CHECK;
+                              struct datum *out) STATUS_MUST_CHECK;
 
 struct stored_choice {
     bool has_rows;

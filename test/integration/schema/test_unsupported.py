@@ -208,6 +208,25 @@ def neighbours_have_their_own_sizes(c):
                 expect(230 < size / rows < 400, f"{name} has {total} bytes, and its index {index} in {pages} pages")
 
 
+def databases_have_their_own_sizes(c):
+    """They share a shard, and the smaller one has more tables."""
+    def has_size(name, wanted):
+        return abs(int(value(w, f"SELECT pg_database_size('{name}')")) / wanted - 1) < 0.2
+
+    with session(c.port) as w:
+        for name, tables, rows in ("large", 1, 4000), ("small", 4, 50):
+            w.rows(f"CREATE DATABASE {name}")
+            with session(c.port, database=name) as inside:
+                for i in range(tables):  # A row has 1,000 bytes that cannot be compressed.
+                    inside.rows(f"CREATE TABLE t{i} AS SELECT (SELECT string_agg(sha256((i || ' ' || k || ' {i}')::bytea), '') "
+                                f"FROM generate_series(1, 31) k) FROM generate_series(1, {rows}) i")
+        await_that(lambda: has_size("large", 4_000_000) and has_size("small", 200_000), "each database has its own size")
+        w.rows("DROP DATABASE large")
+        w.rows("SET sherd.disable = catalog_shortcuts")
+        expect(has_size("small", 200_000), "the rows of a dropped database count")
+        w.rows("DROP DATABASE small")
+
+
 def new_rows_show_no_bloat(c):
     with session(c.port) as w:
         w.rows("CREATE TABLE keyed (a int, b int, word text, PRIMARY KEY (a, b, word)); "
@@ -255,14 +274,16 @@ def privileges_are_the_callers(c):
         w.rows("GRANT EXECUTE ON FUNCTION pg_stat_file(text, bool) TO plain")
         folder = value(w, "SHOW data_directory")
         expect(os.path.exists(f"{folder}/identity"), folder)
+        same(w.rows("SELECT address, auth_method FROM pg_hba_file_rules WHERE type = 'host'"), [("all", "trust")])
     with session(c.port, user="monitor") as w:
+        same(error_of(w, "TABLE pg_hba_file_rules")["C"], "42501")
         same(value(w, "SELECT setting FROM pg_settings WHERE name = 'data_directory'"), folder)
     with session(c.port, user="plain") as w:
         for sql in ("SHOW data_directory", "SELECT current_setting('DATA_directory', true)", "SELECT xmin FROM pg_authid",
                     "SELECT table_to_xml('secret', true, true, '')", "SELECT query_to_xml('TABLE secret', true, true, '')",
                     "SELECT pg_stat_reset_single_table_counters('secret'::regclass)", "TABLE pg_file_settings",
                     "TABLE pg_shmem_allocations", "SELECT pg_ls_dir('pg_wal')", "SELECT * FROM pg_ls_dir('x', true, true)",
-                    "SELECT pg_stat_file('x')"):
+                    "SELECT pg_stat_file('x')", "TABLE pg_hba_file_rules"):
             same(error_of(w, sql)["C"], "42501")
         same(value(w, "SELECT (pg_stat_file('x', true)).size"), None)
         expect(folder not in str(w.rows("SHOW ALL") + w.rows("TABLE pg_settings")), "a path is shown")
@@ -297,7 +318,7 @@ def xml_is_bounded(c):
 
 CASES = (the_list_is_exact, names_of_users_go_first, databases_count_what_happens, privileges_are_the_callers, xml_reads_nothing_else,
          xml_is_bounded, gaps_name_a_way_out, small_shards_have_a_size, indexes_have_a_part_of_the_size, new_rows_show_no_bloat,
-         neighbours_have_their_own_sizes, no_file_is_seen, newer_functions_have_postgresqls_results,
+         neighbours_have_their_own_sizes, databases_have_their_own_sizes, no_file_is_seen, newer_functions_have_postgresqls_results,
          an_xid_can_be_a_key)
 
 if __name__ == "__main__":
