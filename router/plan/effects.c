@@ -218,7 +218,7 @@ static struct effects effects_so_far(const struct plan *p)
 
 static void keep(struct plan *p, const struct effects *found)
 {
-    if (found->ncalls > effects_so_far(p).ncalls) {
+    if (found->ncalls > effects_so_far(p).ncalls || found->watches != NULL) {
         p->effects = memcpy(ARENA_NEW(p->arena, struct effects), found, sizeof(*found));
     }
 }
@@ -227,7 +227,7 @@ struct status *effects_of_query(struct plan *p)
 {
     const struct query *q = p->q;
     struct effects found = effects_so_far(p);
-    TRY(late_locks_mark(p->q, &found.late_joins));
+    TRY(late_locks_mark(p->q, &found));
     if (q->has_late_locks) { /* The write and the read count as two calls that see each other. */
         found.ncalls += 2;
         found.has_unknown = true;
@@ -340,6 +340,44 @@ static bool may_include(const Sherd__V1__TableDesc *x, const Sherd__V1__TableDes
 bool is_kin(const Sherd__V1__TableDesc *x, const Sherd__V1__TableDesc *y)
 {
     return x->id == y->id || may_include(x, y) || may_include(y, x);
+}
+
+struct table_search {
+    const struct query *q;
+    const Sherd__V1__TableDesc *table;
+    bool is_found;
+};
+
+static void find_table_in_expr(void *search, const struct expr *e);
+
+/* A WITH query is taken to read the table. */
+static void find_table(struct table_search *s, const struct rel *r)
+{
+    for (; r != NULL && !s->is_found; r = r->left) {
+        s->is_found = r->kind == REL_CTE || (r->kind == REL_TABLE && is_kin(r->table, s->table));
+        rel_exprs(r, find_table_in_expr, s);
+        find_table_in_expr(s, r->guard);
+        find_table(s, r->right);
+    }
+}
+
+static void find_table_in_expr(void *search, const struct expr *e)
+{
+    struct table_search *s = search;
+    if (e != NULL && e->kind == EXPR_SUBPLAN) {
+        find_table(s, s->q->subplans[e->index]->rel);
+        find_table_in_expr(s, s->q->subplans[e->index]->test);
+    }
+    for (int i = 0; e != NULL && i < e->nargs; i++) {
+        find_table_in_expr(s, e->args[i]);
+    }
+}
+
+bool write_selects_own_table(const struct query *q, const struct plan_write *w)
+{
+    struct table_search s = {.q = q, .table = w->t.table};
+    write_exprs(w->dml, find_table_in_expr, &s);
+    return s.is_found;
 }
 
 /* ---- what runs only when it is needed ---- */

@@ -32,6 +32,7 @@ struct effects {
     struct draws sequences, random;
     bool has_stable_routine; /* Unlike an IMMUTABLE one, its result may depend on other calls. */
     const struct late_join *late_joins; /* subselects/late_locks.h */
+    const struct lock_watch *watches;   /* subselects/watched_locks.h */
 };
 
 /* Sets p->effects from the query, which the planner has not rewritten yet. */
@@ -55,6 +56,8 @@ void write_exprs(const struct dml *d, void (*fn)(void *ctx, const struct expr *e
 bool is_kin(const Sherd__V1__TableDesc *x, const Sherd__V1__TableDesc *y);
 /* Whether the row pipeline has a sub-select, as in DO UPDATE or RETURNING. */
 bool write_has_subselect(const struct plan_write *w);
+/* Whether such a sub-select may read the table that is written. */
+bool write_selects_own_table(const struct query *q, const struct plan_write *w);
 /* Whether a sub-select is *lazy*: it leaves a trace or locks rows, so it must not run unless a row needs
  * it. `scanned` is NULL, or a table whose only condition has the sub-select. If that locks only rows of
  * the same table, then either a row needs it or there is nothing to lock. */

@@ -40,6 +40,7 @@
 #include "simplify.h"
 #include "sql/extension.h"
 #include "stats/redact.h"
+#include "subselects/watched_locks.h"
 #include "triggers.h"
 
 static struct status *analyze_statement(struct analyzer *z, const PgQuery__Node *n)
@@ -355,6 +356,7 @@ static struct status *make(struct plan *p, struct analyzer *z, const PgQuery__No
     pl.values = values;
     pl.nvalues = nvalues;
     pl.needed = ARENA_ARRAY(p->arena, bool, q->nvars + 1);
+    lock_watches_need(p->effects != NULL ? p->effects->watches : NULL, pl.needed);
     struct status *st = make_nodes(p, &pl, z->is_cursor, is_report);
     p->sharing = sharing_create(&pl);
     estimates_end(&pl);

@@ -20,12 +20,14 @@ CREATE FUNCTION note(tag int) RETURNS int LANGUAGE plpgsql AS
 CREATE FUNCTION notes(tag int, n int) RETURNS SETOF int LANGUAGE plpgsql AS
     $$DECLARE v int := note(tag); BEGIN FOR i IN 1..coalesce(n % 4, 0) LOOP RETURN NEXT v * 4 + i; END LOOP; END$$;
 CREATE TABLE locked (k int PRIMARY KEY, v int);
+CREATE TABLE jobs (k int PRIMARY KEY, queue int, v int);
 CREATE TABLE sink (a int, d int DEFAULT note(0), b int, c int)"""
 
 
 class Maker:
     def __init__(self, rng):
         self.rng, self.tags = rng, itertools.count(1)
+        self.may_refuse = False
 
     def pick(self, *choices):
         return self.rng.choice(choices)
@@ -83,6 +85,29 @@ class Maker:
             f"WITH l AS ({read}) {write} RETURNING k, ARRAY(TABLE l)", f"{write} RETURNING k, ARRAY({read})",
             f"WITH l AS ({read}) UPDATE locked SET v = (SELECT sum(v) FROM l) WHERE {some()} RETURNING *")
 
+    def claiming(self):
+        """A locking read that runs for each row of a write's input. Sets `may_refuse` if it can meet a changed row."""
+        queues = self.pick("0, 1", "1, 0, 2", "0, 0", "1, 0, 1")
+        outer = f"unnest(ARRAY[{queues}]) o (q)"
+        lock = self.pick("UPDATE", "SHARE", "UPDATE SKIP LOCKED")
+        one = f"SELECT k FROM jobs WHERE queue = q ORDER BY k FOR {lock} LIMIT 1"
+        some = f"SELECT k FROM jobs WHERE queue = q ORDER BY {self.pick('k', '-k')} FOR {lock} LIMIT {self.pick(1, 2)}"
+        rows = self.pick(f"SELECT k FROM {outer}, LATERAL ({some}) l", f"SELECT k FROM {outer} LEFT JOIN LATERAL ({some}) l ON true",
+                         f"SELECT ({one}) k FROM {outer} OFFSET 0",
+                         f"SELECT k FROM {outer}, LATERAL (WITH c AS MATERIALIZED ({some}) TABLE c) l")
+        head, source = self.pick(("", f"({rows}) x"), (f"WITH x AS MATERIALIZED ({rows})", "x"))
+        other, has_repeats = self.pick("", "", " + 1"), queues in ("0, 0", "1, 0, 1")
+        cond, upsert = f"j.k = x.k{other}", "ON CONFLICT (k) DO UPDATE SET v = 1"
+        write, self.may_refuse = self.pick(
+            *((f"{head} {w}", other != "" or has_repeats) for w in (
+                f"UPDATE jobs j SET v = 1 FROM {source} WHERE {cond}", f"DELETE FROM jobs j USING {source} WHERE {cond}",
+                f"MERGE INTO jobs j USING {source} ON {cond} WHEN MATCHED THEN UPDATE SET v = 1")),
+            (f"{head} INSERT INTO jobs SELECT k FROM {source} WHERE k > 0 {upsert}", False),
+            (f"{head} INSERT INTO jobs SELECT k FROM {source} JOIN jobs j USING (k) {upsert}", has_repeats),
+            (f"INSERT INTO jobs SELECT q + 1 FROM unnest(ARRAY[0, 1, 2]) o (q) LEFT JOIN (VALUES (0)) z (n) ON n = q "
+             f"JOIN (VALUES (1)) y ON (SELECT v FROM jobs WHERE k = q + {self.pick(0, 4)} FOR {lock}) IS NULL {upsert}", True))
+        return f"TRUNCATE jobs; INSERT INTO jobs SELECT g, g % 2, 0 FROM generate_series(1, 8) g; {write}; TABLE jobs ORDER BY k"
+
     def statement(self):
         """No statement depends on the order of groups, or of rows that tie."""
         alone, items = self.items("2"), self.items("x")
@@ -128,10 +153,13 @@ def main():
         for cursor in ours, theirs:
             cursor.execute(f"SET app.log = ''; {SCHEMA}; SELECT nextval('s')")
         for number in range(args.statements):
-            others = Maker.nested, Maker.nested, Maker.joinable, Maker.locking
+            others = Maker.nested, Maker.nested, Maker.joinable, Maker.locking, Maker.claiming
             make = Maker.statement if number < args.statements * 0.7 else rng.choice(others)
-            sql = make(Maker(rng))
+            maker = Maker(rng)
+            sql = make(maker)
             got, right = outcome(ours, sql), outcome(theirs, sql)
+            if maker.may_refuse and got[0] in ("0A000", "21000"):
+                continue
             assert not isinstance(right[0], str), (sql, right)
             if got != right:
                 different += report_difference(f"{sql}\n  sherd      {got[::-1]}\n  PostgreSQL {right[::-1]}", got)

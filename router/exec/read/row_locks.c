@@ -15,6 +15,7 @@
 #include "plan/effects.h"
 #include "plan/row_locks.h"
 #include "plan/subselects/late_locks.h"
+#include "plan/subselects/watched_locks.h"
 #include "singly.h"
 #include "sql/operator_impl.h"
 #include "txn/claim.h"
@@ -404,6 +405,83 @@ static struct op *op_unchanged(struct run *r, struct arena *a, const struct pnod
     return in;
 }
 
+/* ---- watched locks ---- */
+
+struct watcher {
+    struct op_base base;
+    struct run *r;
+    const struct lock_watch *watch;
+    const struct row_lock *lock;
+    int nties;
+    int *ties; /* their columns */
+};
+
+static struct status *watcher_run(struct fiber *f, struct op_base *base, struct batch **out)
+{
+    struct watcher *o = CONTAINER_OF(base, struct watcher, base);
+    TRY(op_next(f, base->inputs[0], out));
+    SCOPED_ARENA(a);
+    struct locking k = {.r = o->r, .a = a, .l = o->lock, .rows = *out};
+    for (int row = 0; *out != NULL && row < (*out)->nrows; row++) {
+        if (stored_in(&k, row) != 0) {
+            struct stored_table t = stored_table_of(k.l, stored_in(&k, row));
+            struct key_span point;
+            TRY(point_of(&k, t, row, ARENA_ARRAY(a, struct datum, t.desc->n_columns), &point));
+            uint64_t ties = row_hash_batch(*out, row, o->ties, o->nties);
+            TRY(parts_note_read(o->r, o->watch, ties, point.start));
+        }
+    }
+    return NULL;
+}
+
+/* How the node's rows stand for those of the watched table; NULL if it does not lock that. */
+static const struct row_lock *watched_lock(const struct query *q, struct arena *a,
+                                           const struct pnode *n, const struct lock_watch *w)
+{
+    if (n->kind == P_LOCK) {
+        const struct row_lock *l = n->row_locks;
+        while (l != NULL && l->rel->col_vars != w->col_vars) {
+            l = l->next;
+        }
+        return l;
+    }
+    const struct rel *read = n->ncols > 0 ? q->vars[n->vars[0]].table : NULL;
+    if (read == NULL || read->col_vars != w->col_vars) {
+        return NULL;
+    }
+    const struct fragment *fr = &n->scan->fragment;
+    int *columns = ARENA_ARRAY(a, int, n->scan->table->n_columns);
+    for (int i = 0; i < (int)n->scan->table->n_columns; i++) {
+        columns[i] = layout_find(fr->ncolumns, fr->columns, i);
+    }
+    struct row_lock *l = ARENA_NEW(a, struct row_lock);
+    *l = (struct row_lock){.table = n->scan->table, .columns = columns};
+    return l;
+}
+
+struct op *op_watched(struct run *r, struct arena *a, const struct pnode *n, struct op *in)
+{
+    const struct effects *e = r->plan->effects;
+    for (const struct lock_watch *w = e != NULL ? e->watches : NULL; w != NULL; w = w->next) {
+        const struct row_lock *l = watched_lock(r->plan->q, a, n, w);
+        if (l == NULL) {
+            continue;
+        }
+        struct watcher *o = op_alloc(a, sizeof(*o), in->ncols, in->types, watcher_run);
+        o->base.inputs[0] = in;
+        o->r = r;
+        o->watch = w;
+        o->lock = l;
+        o->ties = ARENA_ARRAY(a, int, w->nties + 1);
+        for (int i = 0; i < w->nties; i++) {
+            o->ties[o->nties] = layout_find(n->ncols, n->vars, w->ties[i]);
+            o->nties += o->ties[o->nties] >= 0; /* A partition stores no tableoid. */
+        }
+        in = &o->base.op;
+    }
+    return in;
+}
+
 struct status *row_locks_open(struct run *r, struct arena *a, const struct pnode *n,
                               struct op **out)
 {
@@ -421,6 +499,6 @@ struct status *row_locks_open(struct run *r, struct arena *a, const struct pnode
     o->snapshot = snapshot;
     o->claim_test = snapshot != 0 ? n->row_locks->claim_test : NULL;
     o->demand = demand_on(r, n);
-    *out = op_unchanged(r, a, n, &o->base.op);
+    *out = op_watched(r, a, n, op_unchanged(r, a, n, &o->base.op));
     return NULL;
 }

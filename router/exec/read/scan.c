@@ -13,6 +13,7 @@
 #include "plan/reports.h"
 #include "plan/search.h"
 #include "plan/simplify.h"
+#include "row_locks.h"
 #include "spans.h"
 #include "sql/fragment_join.h"
 #include "sql/spatial/reference.h"
@@ -258,5 +259,6 @@ struct status *scan_open(struct run *r, struct arena *a, const struct pnode *n,
         r->offset->rows = 0;
     }
     *out = op_cleared_rows(r, a, *out);
+    *out = fr->lock != LOCK_NONE ? op_watched(r, a, n, *out) : *out;
     return NULL;
 }

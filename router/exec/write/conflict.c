@@ -523,7 +523,7 @@ static struct status *spool(struct run *r, struct op **io_in)
 static bool may_go_in_batches(const struct run *r, const struct plan_write *pw)
 {
     if (reads_own_table(r, pw)) {
-        return r->plan->q->nsubplans == 0 && temp_owner() != NULL;
+        return !write_selects_own_table(r->plan->q, pw) && temp_owner() != NULL;
     }
     return !r->closes_ctes || temp_owner() != NULL;
 }

@@ -22,6 +22,7 @@
 #include "exec/read/singly.h"
 #include "exec/trigger/triggers.h"
 #include "plan/effects.h"
+#include "plan/subselects/watched_locks.h"
 #include "row_trail.h"
 #include "write_scope.h"
 
@@ -43,6 +44,8 @@ struct sending {
     enum write_phase from, to;
 };
 
+enum key_note { KEY_CHANGED = 1, KEY_READ_LATE = 2 };
+
 struct parts {
     int n;
     struct part *all;       /* the WITH queries', then the statement's own, if it writes */
@@ -50,7 +53,8 @@ struct parts {
     int nsendings;
     struct sending *sendings; /* in their order; at most three for a part */
     struct changed changed;
-    struct key_set old_keys; /* parts_note_change() */
+    struct key_set old_keys; /* with enum key_note; only for late or watched locks */
+    struct key_set ties;     /* parts_note_read() */
 };
 
 /* ---- setting up ---- */
@@ -153,8 +157,9 @@ static struct parts *parts_create(struct run *r)
         p->w.ends_transaction = ps->n == 1 && r->x->is_last && run_is_fast(r) &&
                                 (!changes_stored_rows(pw->dml) || !foreign_has_actions(&pw->t));
     }
-    if (plan->q->has_late_locks) {
+    if (plan->q->has_late_locks || (plan->effects != NULL && plan->effects->watches != NULL)) {
         key_set_init(&ps->old_keys, r->arena);
+        key_set_init(&ps->ties, r->arena);
     }
     share_changed(ps, r->arena);
     share_pending(ps, r->arena);
@@ -163,22 +168,47 @@ static struct parts *parts_create(struct run *r)
 
 /* ---- late locks ---- */
 
+static struct status *note_key(struct parts *ps, struct slice key, enum key_note note)
+{
+    int *notes = NULL;
+    TRY(arena_reserve(ps->old_keys.a, key.len));
+    key_set_add(&ps->old_keys, key, &notes);
+    *notes |= (int)note;
+    if (*notes != (KEY_CHANGED | KEY_READ_LATE)) {
+        return NULL;
+    }
+    return status_hint(
+        status_sql(INVALID, "0A000",
+                   "a correlated subquery cannot lock a row that its statement may already have "
+                   "changed"),
+        "Let the subquery return each row only once, and join it to the target table by the "
+        "primary key. Or lock the rows in an earlier statement.");
+}
+
+struct status *parts_note_read(struct run *r, const struct lock_watch *w, uint64_t ties,
+                               struct slice key)
+{
+    const uint64_t entry[] = {(uintptr_t)w, ties};
+    TRY(arena_reserve(r->parts->ties.a, sizeof(entry)));
+    bool is_first =
+        w->nties > 0 && key_set_add(&r->parts->ties, slice_make(entry, sizeof(entry)), NULL);
+    return is_first ? NULL : note_key(r->parts, key, KEY_READ_LATE);
+}
+
 struct status *parts_note_change(struct run *r, struct stored_row old)
 {
-    if (r->parts == NULL || !r->plan->q->has_late_locks) {
+    if (r->parts == NULL || r->parts->old_keys.a == NULL) {
         return NULL;
     }
     SCOPED_BUF(key);
-    int *slot = NULL;
     TRY(table_index_key(old.t->table, old.t->table->indexes[0], old.values, &key));
-    TRY(arena_reserve(r->parts->old_keys.a, key.len));
-    key_set_add(&r->parts->old_keys, buf_slice(&key), &slot);
-    return NULL;
+    return note_key(r->parts, buf_slice(&key), KEY_CHANGED);
 }
 
 bool parts_have_changed(const struct run *r, struct slice key)
 {
-    return r->parts != NULL && key_set_find(&r->parts->old_keys, key) != NULL;
+    const int *notes = r->parts != NULL ? key_set_find(&r->parts->old_keys, key) : NULL;
+    return notes != NULL && (*notes & KEY_CHANGED) != 0;
 }
 
 /* ---- computing ---- */

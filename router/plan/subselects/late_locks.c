@@ -4,6 +4,7 @@
 #include "analyze/rel_facts.h"
 #include "plan/effects.h"
 #include "sql/join.h"
+#include "watched_locks.h"
 
 #include <limits.h>
 
@@ -16,6 +17,9 @@ struct walk {
     const struct cte **begun_as; /* their WITH queries */
     int joined_from, joined_to;  /* those of them that are on the left of the joins above */
     const struct late_join *joins;
+    const struct lock_watch *watches;
+    int *repeated_at;     /* by WITH query: the last pass of visit_repeated_cte() over it */
+    bool is_watched;      /* A join may read it before the write gets a row. */
     bool is_read_whole;   /* by a write, before that changes a row */
     bool is_for_next_row; /* Only what a write computes again for each row is visited. */
     bool is_in_join;      /* in a condition, which a join tests for many rows at once */
@@ -29,6 +33,10 @@ static void mark_tables(struct walk *w, struct rel *r)
     for (; r != NULL; r = r->left) {
         bool is_read = r->kind == REL_TABLE && r->lock != LOCK_NONE &&
                        (w->write == NULL || r->col_vars != w->write->old_vars);
+        if (is_read && w->is_watched && is_kin(r->table, w->write->table)) {
+            w->watches = lock_watch_add(w->watches, w->q, w->write, r);
+        }
+        is_read &= !w->is_watched;
         for (int i = 0; is_read && i < w->nbegun; i++) {
             r->is_locked_late |= is_kin(r->table, w->begun[i]->table);
         }
@@ -57,46 +65,118 @@ static void visit_expr(void *walk, const struct expr *e)
     }
 }
 
+static bool uses_rel(const struct expr *e, const struct rel *r)
+{
+    return expr_uses(e, r->nvars, r->vars);
+}
+
 /* Whether only the join can test the condition, and not one of its sides. */
 static bool stays_in_join(const struct rel *join, const struct expr *e)
 {
-    bool left = expr_uses(e, join->left->nvars, join->left->vars);
-    bool right = expr_uses(e, join->right->nvars, join->right->vars);
+    bool left = uses_rel(e, join->left), right = uses_rel(e, join->right);
     return (left && (right || join_gives_unmatched(join->join, true))) ||
            (right && join_gives_unmatched(join->join, false));
 }
 
-static void visit_join_cond(struct walk *w, const struct rel *join, const struct expr *e)
+/* Whether a condition of the filter may be moved below a join that reads ahead. */
+static bool may_sink(const struct rel *filter, const struct expr *e)
+{
+    for (const struct rel *r = filter->left; r != NULL; r = r->left) {
+        if (r->kind == REL_JOIN && uses_rel(e, r->right) &&
+            (r->is_lateral || uses_rel(e, r->left))) {
+            return false;
+        }
+        if (r->kind == REL_JOIN && !r->is_lateral) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* r is a join or a filter. */
+static void visit_cond(struct walk *w, const struct rel *r, const struct expr *e)
 {
     if (e->kind == EXPR_AND) {
         for (int i = 0; i < e->nargs; i++) {
-            visit_join_cond(w, join, e->args[i]);
+            visit_cond(w, r, e->args[i]);
         }
-    } else if (stays_in_join(join, e)) {
-        w->is_in_join = true;
-        visit_expr(w, e);
-        w->is_in_join = false;
+        return;
+    }
+    bool is_watched = w->is_watched, is_in_join = w->is_in_join;
+    w->is_watched |= r->kind == REL_JOIN ? !stays_in_join(r, e) : may_sink(r, e);
+    w->is_in_join |= r->kind == REL_JOIN && !w->is_watched;
+    visit_expr(w, e);
+    w->is_watched = is_watched;
+    w->is_in_join = is_in_join;
+}
+
+static void visit_repeated(struct walk *w, const struct rel *r);
+
+/* A WITH query is computed as far as it is read, and again for each outer row that it uses. */
+static void visit_repeated_cte(struct walk *w, const struct cte *c)
+{
+    int pass = 4 * w->nbegun + 2 * w->is_in_join + w->is_watched;
+    if (c->dml != NULL || w->repeated_at[c->id] == pass) {
+        return;
+    }
+    w->repeated_at[c->id] = pass;
+    if (c->uses != NULL) {
+        visit(w, c->rel);
+    } else {
+        visit_repeated(w, c->rel);
     }
 }
 
-/* What the input of a write computes again for each row. A write that joins its target may read the
- * other side of that join first, as a hash join does in PostgreSQL. An INSERT has no such join. */
+static bool reads_all_first(const struct walk *w, const struct rel *r)
+{
+    return r->kind == REL_SORT || r->naggs > 0 ||
+           (w->is_watched && (r->kind == REL_AGG || r->kind == REL_DISTINCT));
+}
+
+/* What the input of a write computes again for each row. Only a lateral join does not read ahead. */
 static void visit_repeated(struct walk *w, const struct rel *r)
 {
-    for (; r != NULL && r->kind != REL_SORT && r->naggs == 0; r = r->left) {
-        if (r->kind != REL_JOIN) {
+    bool is_watched = w->is_watched;
+    for (; r != NULL && !reads_all_first(w, r); r = r->left) {
+        if (r->kind == REL_CTE) {
+            visit_repeated_cte(w, r->cte);
+        } else if (r->kind != REL_JOIN && r->kind != REL_FILTER) {
             rel_exprs(r, visit_expr, w);
         }
-        for (int i = 0; r->kind == REL_JOIN && i < r->nconds; i++) {
-            visit_join_cond(w, r, r->conds[i]);
+        for (int i = 0; i < r->nconds; i++) {
+            visit_cond(w, r, r->conds[i]);
         }
-        if (r->kind == REL_JOIN && w->write->tag != PLAN_INSERT) {
-            return;
-        }
+        w->is_watched |= r->kind == REL_JOIN && !r->is_lateral;
         if (r->is_lateral) {
             visit(w, r->right);
         } else {
             visit_repeated(w, r->right);
+        }
+    }
+    w->is_watched = is_watched;
+}
+
+/* In `UPDATE t FROM f WHERE t.id = (SELECT ... f.x ... FOR UPDATE)`, the sub-select is a key of the join
+ * in PostgreSQL. So it becomes a column of f. Run for each pair, it would claim one row after the other. */
+static void compute_join_keys(struct query *q, const struct dml *d)
+{
+    struct rel *filter = d->has_from && d->block.rel->kind == REL_LOCK ? d->block.rel->left : NULL;
+    if (filter == NULL || filter->kind != REL_FILTER || filter->left->kind != REL_JOIN) {
+        return;
+    }
+    struct rel *join = filter->left;
+    for (int i = 0; i < filter->nconds; i++) {
+        for (int k = 0; k < 2 && expr_is_op(filter->conds[i], "="); k++) {
+            struct expr **args = filter->conds[i]->args;
+            if (uses_rel(args[k], join->right) && !uses_rel(args[k], join->left) &&
+                uses_rel(args[1 - k], join->left) && !uses_rel(args[1 - k], join->right) &&
+                expr_locks_rows(q, args[k]) && !expr_has_effects(q, args[k])) {
+                join->right = rel_widen(q, join->right, 1);
+                args[k] = query_column(q, rel_add_column(q, join->right, "?column?", args[k]));
+                const struct rel *wider = rel_join(q, join->join, join->left, join->right);
+                filter->nvars = join->nvars = wider->nvars;
+                filter->vars = join->vars = wider->vars;
+            }
         }
     }
 }
@@ -105,6 +185,7 @@ static void visit_repeated(struct walk *w, const struct rel *r)
 static void visit_write(struct walk *w, const struct dml *d, const struct cte *c)
 {
     struct walk around = *w;
+    compute_join_keys(w->q, d);
     w->write = d;
     w->is_read_whole = true;
     visit(w, d->block.rel);
@@ -119,12 +200,17 @@ static void visit_write(struct walk *w, const struct dml *d, const struct cte *c
     write_exprs(d, visit_expr, w);
     around.nbegun = w->nbegun;
     around.joins = w->joins;
+    around.watches = w->watches;
     around.is_refused = w->is_refused;
     *w = around;
 }
 
 static void visit_cte(struct walk *w, const struct cte *c)
 {
+    /* Other writes hash a WITH query that their sub-selects read, as a semi join does. */
+    if (w->is_for_next_row && (c->uses != NULL || w->write->tag == PLAN_INSERT)) {
+        visit_repeated_cte(w, c);
+    }
     if (w->is_for_next_row || w->nbegun < w->next_visit[c->id]) {
         return;
     }
@@ -171,7 +257,7 @@ static void visit(struct walk *w, struct rel *r)
     w->is_read_whole = is_read_whole;
 }
 
-struct status *late_locks_mark(struct query *q, const struct late_join **out)
+struct status *late_locks_mark(struct query *q, struct effects *out)
 {
     bool writes = q->dml != NULL;
     for (int i = 0; i < q->nctes; i++) {
@@ -183,6 +269,7 @@ struct status *late_locks_mark(struct query *q, const struct late_join **out)
     struct walk w = {.q = q,
                      .begun = ARENA_ARRAY(q->arena, const struct dml *, q->nctes + 1),
                      .begun_as = ARENA_ARRAY(q->arena, const struct cte *, q->nctes + 1),
+                     .repeated_at = ARENA_ARRAY(q->arena, int, q->nctes + 1),
                      .next_visit = ARENA_ARRAY(q->arena, int, q->nctes + 1)};
     if (q->dml != NULL) {
         visit_write(&w, q->dml, NULL);
@@ -201,6 +288,7 @@ struct status *late_locks_mark(struct query *q, const struct late_join **out)
                        "that MERGE or ON CONFLICT DO UPDATE changes"),
             "Lock the rows in an earlier statement, and remove the locking clause.");
     }
-    *out = w.joins;
+    out->late_joins = w.joins;
+    out->watches = w.watches;
     return NULL;
 }

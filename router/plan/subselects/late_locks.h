@@ -5,7 +5,7 @@
  *
  * A late read is locked by a P_LOCK, which looks each row up among the changed ones, and its statement
  * keeps PostgreSQL's order (plan/effects.h). The claim of a job queue comes before its write, so it
- * pays for neither.
+ * pays for neither. One that runs for each row below a join is only watched (watched_locks.h).
  */
 #ifndef ROUTER_PLAN_LATE_LOCKS_H
 #define ROUTER_PLAN_LATE_LOCKS_H
@@ -20,8 +20,11 @@ struct late_join {
     const struct cte *write;
 };
 
-/* Sets `is_locked_late` of tables, and `has_late_locks`. The planner has not rewritten q yet.
- * Refuses a late read in a join condition. Leaves *out alone if nothing can be late. */
-struct status *late_locks_mark(struct query *q, const struct late_join **out) STATUS_MUST_CHECK;
+struct effects;
+
+/* Sets `is_locked_late` of tables, `has_late_locks`, and the late joins and the watches of *out. The
+ * planner has not rewritten q yet. Refuses a late read in a join condition. A locking sub-select that
+ * is a key of the join with the target becomes a column of the other side. */
+struct status *late_locks_mark(struct query *q, struct effects *out) STATUS_MUST_CHECK;
 
 #endif

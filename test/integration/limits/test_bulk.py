@@ -43,6 +43,9 @@ def beyond_memory():
                         (f"g, nextval('s') v {many}", f"g, v, repeat('x', 1500) FROM w LIMIT {N} ON CONFLICT (id) DO UPDATE SET v = (SELECT 'a')"),
                         (f"g {many}, one FOR SHARE OF one", f"g, '', repeat('x', 1500) FROM w LIMIT {N} ON CONFLICT (id) DO UPDATE SET v = (SELECT min(g) FROM w)")):
             gives(conn, f"WITH w AS MATERIALIZED (SELECT {w}) INSERT INTO up SELECT {rest}", N)
+        gives(conn, "INSERT INTO up SELECT id, (SELECT max(id) FROM up), pad FROM up "
+                    "ON CONFLICT (id) DO UPDATE SET v = excluded.v || (TABLE one)", N)
+        gives(conn, f"SELECT count(*) FROM up WHERE v = '{N}1'", [(N,)])
         nothing_is_left(s)
 
 

@@ -193,3 +193,22 @@ INSERT INTO acct SELECT g, (SELECT v FROM acct WHERE id = 3 - g FOR UPDATE) FROM
 INSERT INTO acct SELECT g, l.v FROM generate_series(1, 2) g, LATERAL (SELECT v FROM acct WHERE id = 3 - g FOR SHARE) l ON CONFLICT (id) DO UPDATE SET v = excluded.v RETURNING *
 -- In a join condition, it omits the row or is refused.
 UPDATE acct SET v = 1; DO $$ BEGIN MERGE INTO acct a USING generate_series(1, 2) g ON a.id = g AND (SELECT v FROM acct b WHERE b.id = 3 - 2 * g + a.id FOR UPDATE) > 0 WHEN MATCHED THEN UPDATE SET v = 0; ASSERT (SELECT count(*) FROM acct WHERE v = 0) = 1; EXCEPTION WHEN feature_not_supported THEN NULL; END $$
+-- A locking read in a WITH query of an upsert omits them too.
+UPDATE acct SET v = id; WITH w AS MATERIALIZED (SELECT g, (SELECT v FROM acct WHERE id = 3 - g FOR UPDATE) FROM generate_series(1, 2) g) INSERT INTO acct TABLE w ON CONFLICT (id) DO UPDATE SET v = excluded.v RETURNING *
+-- Each tenant claims its own jobs, whatever joins them to the target.
+CREATE TABLE errand (id int PRIMARY KEY, code varchar(9) UNIQUE, tenant int, n int); INSERT INTO errand SELECT g, g, g % 2, 0 FROM generate_series(1, 12) g
+CREATE TABLE errand_log (id int, tenant int, n int) PARTITION BY LIST (tenant); CREATE TABLE errand_log0 PARTITION OF errand_log FOR VALUES IN (0); CREATE TABLE errand_log1 PARTITION OF errand_log DEFAULT; INSERT INTO errand_log SELECT id, tenant, n FROM errand
+UPDATE errand SET n = 1 FROM generate_series(0, 1) g, LATERAL (SELECT id FROM errand WHERE tenant = g AND n = 0 ORDER BY id FOR UPDATE SKIP LOCKED LIMIT 2) x WHERE errand.id = x.id RETURNING errand.id
+UPDATE errand SET n = 2 FROM generate_series(0, 1) g, LATERAL (SELECT code FROM errand WHERE tenant = g AND n = 0 ORDER BY -id FOR UPDATE LIMIT 2) x WHERE errand.code = x.code RETURNING errand.id
+WITH x AS (SELECT c FROM generate_series(0, 1) g, LATERAL (SELECT ctid c FROM errand WHERE tenant = g AND n = 0 FOR UPDATE SKIP LOCKED) l) DELETE FROM errand USING x WHERE errand.ctid = c RETURNING id
+UPDATE errand SET n = 3 FROM generate_series(1::int8, 2) g, LATERAL (SELECT n FROM errand WHERE id = g FOR UPDATE) was WHERE errand.id = g RETURNING id, was.n
+UPDATE errand_log SET n = 1 FROM generate_series(0, 1) g, LATERAL (SELECT id FROM errand_log WHERE tenant = g FOR UPDATE SKIP LOCKED LIMIT 2) x WHERE errand_log.id = x.id RETURNING errand_log.id
+-- Two claims for one tenant get two jobs, or are refused.
+DO $$ BEGIN UPDATE errand SET n = 4 FROM (VALUES (0), (0)) v (g), LATERAL (SELECT id FROM errand WHERE tenant = g ORDER BY id FOR UPDATE SKIP LOCKED LIMIT 1) x WHERE errand.id = x.id; ASSERT (SELECT count(*) FROM errand WHERE n = 4) = 2; EXCEPTION WHEN feature_not_supported THEN NULL; END $$
+-- So it is below the join of an upsert.
+UPDATE acct SET v = 1; DO $$ BEGIN INSERT INTO acct SELECT g FROM generate_series(1, 2) g, LATERAL (SELECT FROM acct WHERE id = 3 - g FOR UPDATE) l, errand WHERE errand.id = g ON CONFLICT (id) DO UPDATE SET v = 0; ASSERT (SELECT count(*) FROM acct WHERE v = 0) = 1; EXCEPTION WHEN feature_not_supported THEN NULL; END $$
+UPDATE errand SET n = 5 FROM generate_series(0, 1) g, LATERAL (SELECT array_agg(id) ids FROM (SELECT id FROM errand WHERE tenant = g ORDER BY id FOR UPDATE LIMIT 2) s) x WHERE id = ANY (ids) RETURNING id
+UPDATE errand j SET n = 6 FROM generate_series(0, 1) g WHERE tenant = g AND EXISTS (SELECT FROM errand WHERE id = j.id FOR UPDATE SKIP LOCKED) RETURNING id
+-- A sub-select that is the key of the join claims one job for each tenant.
+CREATE TABLE tenant (t int PRIMARY KEY); INSERT INTO tenant VALUES (0), (1)
+UPDATE errand SET n = 7 FROM tenant WHERE id = (SELECT id FROM errand WHERE tenant = t ORDER BY id FOR UPDATE SKIP LOCKED LIMIT 1); SELECT id FROM errand WHERE n = 7 ORDER BY id
