@@ -13,6 +13,7 @@
 #include "catalog/extension.h"
 #include "catalog/extensions/reference_systems.h"
 #include "catalog/vector_index.h"
+#include "exec/write/reference_changes.h"
 #include "key_checks.h"
 #include "metadata/special_tables.h"
 #include "router_internal.h"
@@ -62,12 +63,9 @@ static struct status *lock_reference_systems(struct ddl *d, const struct plan_en
                                              const Sherd__V1__TableDesc *t)
 {
     const Sherd__V1__ExtensionDesc *postgis = extension_desc(env, EXTENSION_POSTGIS);
-    bool may_read = t->index_code != NULL;
-    for (size_t i = 0; i < t->n_indexes; i++) {
-        may_read |= t->indexes[i]->spatial_libraries[0] != '\0';
-    }
+    bool may_read = postgis != NULL && reference_may_be_stored(t);
     const Sherd__V1__TableDesc *systems =
-        postgis != NULL && may_read && d->x != NULL && d->schema != NULL && !d->x->is_last
+        may_read && d->x != NULL && d->schema != NULL && !d->x->is_last
             ? catalog_table(d->catalog, postgis->schema_id, slice_str(REFERENCE_TABLE))
             : NULL;
     return systems == NULL || schema_owns(d->schema, systems->id)

@@ -7,8 +7,7 @@
 #include "metadata/special_tables.h"
 #include "plan/pnode.h"
 
-/* Whether the table has a spatial index expression, or stores what a call may have transformed. */
-static bool may_store_results(const Sherd__V1__TableDesc *t)
+bool reference_may_be_stored(const Sherd__V1__TableDesc *t)
 {
     bool may = t->index_code != NULL;
     for (size_t i = 0; i < t->n_indexes; i++) {
@@ -31,7 +30,7 @@ struct status *reference_change_warning(const struct catalog *c,
     SCOPED_ARENA(a);
     struct table_list tables = tables_of(c, changed->database_id, a);
     for (int i = 0; i < tables.n; i++) {
-        if (may_store_results(tables.v[i])) {
+        if (reference_may_be_stored(tables.v[i])) {
             return status_hint(
                 status_sql(
                     INVALID, "01000",

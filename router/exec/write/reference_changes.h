@@ -4,6 +4,9 @@
 
 #include "router/plan.h"
 
+/* Whether the table has a spatial index expression, or stores what a call may have transformed. */
+bool reference_may_be_stored(const Sherd__V1__TableDesc *t);
+
 /* For a statement that changes or deletes rows of any table. Both return the warning, or NULL. */
 struct status *reference_change_warning(const struct catalog *c,
                                         const Sherd__V1__TableDesc *changed);
