@@ -3,6 +3,7 @@
 #include "check.h"
 
 #include "analyze/refused.h"
+#include "analyze/rules/stale.h"
 #include "analyze/uncleared_keys.h"
 #include "base/scoped.h"
 #include "base/turn.h"
@@ -130,6 +131,15 @@ static bool is_reported(const struct survey *s, struct object_ref o)
            o.id == s->last.id && o.part == s->last.part;
 }
 
+/* The texts must live in the statement's arena. */
+static void add_row(struct survey *s, struct object_ref object, const char *error,
+                    const char *remedy)
+{
+    const char *name = object_description(&s->x->env, s->x->arena, object);
+    system_row(s->out, (struct datum[]){datum_bytes(slice_str(name)), datum_bytes(slice_str(error)),
+                                        datum_bytes(slice_str(remedy))});
+}
+
 /* Takes the result of verifying the definition. */
 static struct status *report(struct survey *s, const struct definition *def, struct status *st)
 {
@@ -146,10 +156,7 @@ static struct status *report(struct survey *s, const struct definition *def, str
     if (remedy != NULL) {
         struct object_ref object = def->owner;
         object.class = object.class == OBJECT_RULE ? OBJECT_RELATION : object.class;
-        const char *name = object_description(&x->env, x->arena, object);
-        system_row(s->out,
-                   (struct datum[]){datum_bytes(slice_str(name)), datum_bytes(slice_str(error)),
-                                    datum_bytes(slice_str(remedy))});
+        add_row(s, object, error, remedy);
     }
     s->last = def->owner;
     return arena_reserve(x->arena, 0);
@@ -165,6 +172,29 @@ static struct status *see_definition(void *ctx, const struct definition *def)
     SCOPED_ARENA(scratch);
     TRY(turn_share(s->f));
     return report(s, def, definition_verify(s->f, &s->x->env, scratch, def));
+}
+
+/* Until the upgrade is finished, nothing rebuilds a stale object, and this node does not write to it. */
+static struct status *see_stale(struct survey *s, const Sherd__V1__TableDesc *t)
+{
+    struct exec *x = s->x;
+    struct ruled o;
+    if (version_has(meta_version(x->env.router->meta), FEATURE_RULE_SETS)) {
+        return NULL;
+    }
+    for (size_t at = 0; ruled_next(t, &at, &o);) {
+        struct status *st = rules_admit_insert(s->f, &x->env, t, o);
+        if (st == NULL) {
+            continue;
+        }
+        struct object_ref object = o.kind == RULED_INDEX
+                                       ? (struct object_ref){OBJECT_INDEX, t->id, o.id}
+                                       : (struct object_ref){OBJECT_RELATION, t->id, 0};
+        add_row(s, object, arena_printf(x->arena, "%s, so this node refuses writes", st->message),
+                arena_strdup(x->arena, st->hint));
+        status_free(st);
+    }
+    return arena_reserve(x->arena, 0);
 }
 
 static struct status *see_keys(struct survey *s, const Sherd__V1__TableDesc *t)
@@ -208,11 +238,7 @@ static struct status *see_fields(struct survey *s, const Sherd__V1__TableDesc *t
                                ? ""
                                : " -- after sherd upgrade finish");
     status_free(st);
-    const char *object =
-        object_description(&x->env, x->arena, (struct object_ref){OBJECT_RELATION, t->id, 0});
-    system_row(s->out,
-               (struct datum[]){datum_bytes(slice_str(object)), datum_bytes(slice_str(error)),
-                                datum_bytes(slice_str(remedy))});
+    add_row(s, (struct object_ref){OBJECT_RELATION, t->id, 0}, error, remedy);
     return arena_reserve(x->arena, 0);
 }
 
@@ -249,6 +275,7 @@ struct status *system_fill_refused_definitions(struct fiber *f, struct exec *x,
             TRY(definitions_each(&all.v[i]->base, see_definition, &s));
             TRY(see_keys(&s, all.v[i]));
             TRY(see_fields(&s, all.v[i]));
+            TRY(see_stale(&s, all.v[i]));
         }
     }
     catalog_each_in_database(x->env.catalog, x->env.database_id, see_member, &s);

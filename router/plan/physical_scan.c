@@ -12,6 +12,7 @@
 
 #include "analyze/analyze.h"
 #include "analyze/rel_facts.h"
+#include "analyze/rules/stale.h"
 #include "append.h"
 #include "base/check.h"
 #include "early/contradiction.h"
@@ -170,6 +171,20 @@ bool path_can_push(const struct planner *p, const struct access_request *q,
            (!expr_has_kind(cond, EXPR_COLUMN) || !waits_for_row(p, q, path, cond));
 }
 
+/* A condition counts even if an index answers it, and its column is not decoded. */
+static struct status *check_stale_columns(struct planner *p, const struct access_request *q)
+{
+    const struct rel *t = q->table;
+    for (int i = 0; t->table->schema_id == p->env->temp_schema && i < (int)t->table->n_columns; i++) {
+        bool is_read = needed_ordinal(p, t, i);
+        for (int k = 0; !is_read && t->col_vars[i] >= 0 && k < q->nconds; k++) {
+            is_read = expr_uses(q->conds[k], 1, &t->col_vars[i]);
+        }
+        TRY(is_read ? rules_admit_read(p->f, p->env, t->table, (uint32_t)i) : NULL);
+    }
+    return NULL;
+}
+
 /* The scan of the path with the table's own conditions: those that the shards cannot test are in a
  * filter above it. */
 static struct pnode *path_node(struct planner *p, struct rel *t, const struct access_path *path,
@@ -178,6 +193,7 @@ static struct pnode *path_node(struct planner *p, struct rel *t, const struct ac
     struct scan *s = path->scan;
     const struct access_request q = {.table = t, .nconds = nconds, .conds = conds};
     template_init(p, t, s);
+    p->st = p->st != NULL ? p->st : check_stale_columns(p, &q);
     struct expr **pushed = ARENA_ARRAY(p->a, struct expr *, nconds + 1);
     struct expr **above = ARENA_ARRAY(p->a, struct expr *, nconds + 1);
     int npushed = 0, nabove = 0;

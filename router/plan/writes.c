@@ -687,6 +687,25 @@ struct status *write_check_cleared_keys(const struct plan_env *env, const struct
     return table_check_cleared_keys(env, w->table);
 }
 
+/* The primary key counts as changed also where a trigger may set columns or a row may change its partition. */
+static struct status *check_rules_of(struct fiber *f, const struct plan_env *env, const struct dml *d,
+                                     const struct table_write *w, enum rules_write write)
+{
+    if (write == RULES_WRITE_RECOMPUTE && triggers_may_set_columns(env, w->table)) {
+        write = RULES_WRITE_ANY;
+    }
+    if (d->tag != PLAN_UPDATE || w->nindexes == 0 || w->indexes[0].is_key_changed) {
+        return rules_admit_write(f, env, w->table, write, NULL);
+    }
+    SCOPED_ARENA(a);
+    bool *sets = ARENA_ARRAY(a, bool, w->table->n_columns);
+    for (int i = 0; i < d->nsets; i++) {
+        const Sherd__V1__ColumnDesc *c = d->table->columns[d->sets[i].ordinal];
+        sets[(w->table == d->table ? c : table_column(w->table, c->name))->ordinal] = true;
+    }
+    return rules_admit_write(f, env, w->table, write, sets);
+}
+
 struct status *write_check_rules(struct fiber *f, const struct plan_env *env, const struct dml *d,
                                  const struct table_write *w)
 {
@@ -698,9 +717,9 @@ struct status *write_check_rules(struct fiber *f, const struct plan_env *env, co
                              : only_recomputes     ? RULES_WRITE_RECOMPUTE
                                                    : RULES_WRITE_ANY;
     for (int i = 0; i < w->nleaves; i++) {
-        TRY(rules_admit_write(f, env, w->leaves[i].table, write));
+        TRY(check_rules_of(f, env, d, &w->leaves[i], write));
     }
-    return w->tree == NULL ? rules_admit_write(f, env, w->table, write) : NULL;
+    return w->tree == NULL ? check_rules_of(f, env, d, w, write) : NULL;
 }
 
 struct status *plan_write_make(struct planner *p, struct dml *d, struct pnode *input,

@@ -273,6 +273,16 @@ static bool holds_up_rebuild(struct session *s, uint32_t table_id)
            (!marking_has_begun(t) || txn_has_written(s->txn, table_id));
 }
 
+/* The rebuild waits for this transaction, so that must begin again. It takes `refusal`. */
+static struct status *give_way(struct status *refusal)
+{
+    struct status *st = status_sql(INVALID, "40001", "could not serialize access due to a rebuild");
+    st = status_detail(st, "The transaction has used the table, so it cannot wait: %s.", refusal->message);
+    st = status_hint(st, "%s", refusal->hint);
+    status_free(refusal);
+    return st;
+}
+
 /* Waits as for a lock until the table takes writes again. It takes `refusal`. */
 static struct status *await_rebuild(struct fiber *f, struct session *s, uint32_t table_id,
                                     struct status *refusal)
@@ -304,7 +314,7 @@ struct status *session_catch_up(struct fiber *f, struct session *s, struct statu
     if (rules_error_passes(st) && lookups->locked_table != 0) {
         uint32_t table_id = lookups->locked_table;
         lookups->locked_table = 0;
-        TRY(holds_up_rebuild(s, table_id) ? st : NULL);
+        TRY(holds_up_rebuild(s, table_id) ? give_way(st) : NULL);
         TRY(await_rebuild(f, s, table_id, st));
         *out_again = true;
         return NULL;

@@ -319,15 +319,21 @@ bool rules_error_passes(const struct status *st)
     return st != NULL && st->hint != NULL && strcmp(st->hint, PASSING_HINT) == 0;
 }
 
+static bool is_temporary(const struct catalog *c, const Sherd__V1__TableDesc *t)
+{
+    const Sherd__V1__SchemaDesc *schema = c != NULL ? catalog_schema_by_id(c, t->schema_id) : NULL;
+    return schema != NULL && schema->temp_node != 0;
+}
+
 /* `o` belongs to t, which is the written table or one above it. */
 static struct status *refusal(const struct plan_env *env, uint32_t written_id,
                               const Sherd__V1__TableDesc *t, struct ruled o)
 {
     SCOPED_ARENA(a);
-    const Sherd__V1__SchemaDesc *schema = catalog_schema_by_id(env->catalog, t->schema_id);
-    const char *step = o.kind == RULED_INDEX    ? "REINDEX it"
-                       : o.kind == RULED_COLUMN ? "Run ALTER COLUMN ... SET EXPRESSION"
-                                                : "Copy its rows into a new table";
+    const char *step = o.kind == RULED_INDEX ? "REINDEX it"
+                       : o.kind == RULED_COLUMN
+                           ? "Run ALTER TABLE ... ALTER COLUMN ... SET EXPRESSION"
+                           : "Copy its rows into a new table";
     struct status *st =
         o.kind == RULED_INDEX && !ruled_is_marked(o) ? index_keys_check(o.index) : NULL;
     bool is_of_geos = has_other_geos(env->catalog, t, o);
@@ -338,7 +344,7 @@ static struct status *refusal(const struct plan_env *env, uint32_t written_id,
         st = status_detail(st, "It cannot be rebuilt, because %s.", ruled_problem(o));
         return status_hint(st, "See sherd status.");
     }
-    if (schema != NULL && schema->temp_node != 0) {
+    if (is_temporary(env->catalog, t)) {
         return status_hint(st, "%s.", step);
     }
     if (env->router == NULL ||
@@ -362,25 +368,75 @@ static bool is_in_constraint(const Sherd__V1__TableDesc *t, uint32_t ordinal)
     return is;
 }
 
-/* While a constraint has no valid index, DELETE waits too: its transaction would hold up the rebuild. */
-static bool is_in_the_way(struct fiber *f, const struct plan_env *env,
-                          const Sherd__V1__TableDesc *t, struct ruled o, enum rules_write write)
+/* Before the rule set, the session that has made a temporary table has also computed its values. */
+static bool is_left_to_session(const struct catalog *c, const Sherd__V1__TableDesc *t)
 {
-    bool is_marked = ruled_is_marked(o), is_at_risk = false;
-    bool may_mend = write == RULES_WRITE_DELETE && ruled_problem(o) != NULL &&
-                    (o.kind != RULED_INDEX || !o.index->primary ||
-                     ruled_is_old_primary_key(env->catalog, t, o));
-    if (o.kind == RULED_INDEX && !table_is_partitioned(t)) {
-        is_at_risk = !is_marked || (index_is_constraining(o.index) && o.index->replaces_oid == 0 &&
-                                    index_stand_in(t, o.index) == NULL);
-    } else if (o.kind == RULED_COLUMN && o.column->generated_sql[0] != '\0') {
-        is_at_risk = is_in_constraint(
-            t, o.id); /* A new value would not meet its equal among the old ones. */
-        may_mend |= write == RULES_WRITE_DELETE && env->catalog != NULL &&
-                    catalog_rule_set(env->catalog) == NULL;
+    return is_temporary(c, t) && catalog_rule_set(c) != NULL;
+}
+
+/* Whether an UPDATE leaves the index's key and predicate alone. It computes all generated columns anew. */
+static bool keeps_key(const Sherd__V1__TableDesc *t, const Sherd__V1__IndexDesc *ix,
+                      const bool *sets)
+{
+    bool keeps = sets != NULL;
+    for (uint32_t i = 0; keeps && i < t->n_columns; i++) {
+        const Sherd__V1__ColumnDesc *c = t->columns[i];
+        bool may_change = sets[i] || (c->generated_sql[0] != '\0' && !c->is_virtual && !c->dropped);
+        keeps = !may_change || !index_reads_column(t, ix, i);
     }
-    return is_at_risk && !may_mend && !(is_marked && write == RULES_WRITE_RECOMPUTE) &&
-           ruled_is_stale(f, env, t, o);
+    return keeps;
+}
+
+static bool keeps_all_keys(const Sherd__V1__TableDesc *t, const bool *sets)
+{
+    bool keeps = sets != NULL;
+    for (size_t i = 1; keeps && i < t->n_indexes; i++) {
+        keeps = !index_is_constraining(t->indexes[i]) || keeps_key(t, t->indexes[i], sets);
+    }
+    return keeps;
+}
+
+static bool index_is_at_risk(const struct plan_env *env, const Sherd__V1__TableDesc *t,
+                             struct ruled o, enum rules_write write, const bool *sets)
+{
+    if (!ruled_is_marked(o)) {
+        return true;
+    }
+    if (write == RULES_WRITE_RECOMPUTE) {
+        return false;
+    }
+    if (o.index->primary) { /* No row can be found by its key. */
+        return write != RULES_WRITE_DELETE || ruled_problem(o) == NULL ||
+               !ruled_is_old_primary_key(env->catalog, t, o);
+    }
+    return index_is_constraining(o.index) && o.index->replaces_oid == 0 &&
+           index_stand_in(t, o.index) == NULL && write != RULES_WRITE_DELETE &&
+           !keeps_key(t, o.index, sets);
+}
+
+/* In a constraint, a new value would not meet its equal among the old ones. */
+static bool column_is_at_risk(const struct plan_env *env, const Sherd__V1__TableDesc *t,
+                              struct ruled o, enum rules_write write)
+{
+    if (ruled_is_marked(o)) {
+        return write == RULES_WRITE_ANY && is_in_constraint(t, o.id);
+    }
+    bool may_mend = write == RULES_WRITE_DELETE && env->catalog != NULL &&
+                    catalog_rule_set(env->catalog) == NULL;
+    return is_left_to_session(env->catalog, t) || (!may_mend && is_in_constraint(t, o.id));
+}
+
+static bool is_in_the_way(struct fiber *f, const struct plan_env *env,
+                          const Sherd__V1__TableDesc *t, struct ruled o, enum rules_write write,
+                          const bool *sets)
+{
+    bool is_at_risk = false;
+    if (o.kind == RULED_INDEX && !table_is_partitioned(t)) {
+        is_at_risk = index_is_at_risk(env, t, o, write, sets);
+    } else if (o.kind == RULED_COLUMN && o.column->generated_sql[0] != '\0') {
+        is_at_risk = column_is_at_risk(env, t, o, write);
+    }
+    return is_at_risk && ruled_is_stale(f, env, t, o);
 }
 
 /* A unique key of a partitioned table holds only if equal rows lie in the same partition. */
@@ -393,23 +449,49 @@ static bool has_unique_key(const Sherd__V1__TableDesc *t)
     return has;
 }
 
-struct status *rules_admit_write(struct fiber *f, const struct plan_env *env,
-                                 const Sherd__V1__TableDesc *t, enum rules_write write)
+static bool partition_key_is_in_the_way(struct fiber *f, const struct plan_env *env,
+                                        const Sherd__V1__TableDesc *t, bool keeps_keys)
 {
-    uint32_t written_id = t->id;
+    struct ruled o = ruled_partition_key(t);
+    return ruled_is_marked(o) ? has_unique_key(t) && !keeps_keys : ruled_is_stale(f, env, t, o);
+}
+
+struct status *rules_admit_write(struct fiber *f, const struct plan_env *env,
+                                 const Sherd__V1__TableDesc *t, enum rules_write write,
+                                 const bool *sets)
+{
     struct ruled o;
     for (size_t at = 0; ruled_next(t, &at, &o);) {
-        if (is_in_the_way(f, env, t, o, write)) {
-            return refusal(env, written_id, t, o);
+        if (is_in_the_way(f, env, t, o, write, sets)) {
+            return refusal(env, t->id, t, o);
         }
     }
-    while (write == RULES_WRITE_ANY && (t = partition_parent(env->catalog, t)) != NULL) {
-        o = ruled_partition_key(t);
-        if (ruled_is_marked(o) ? has_unique_key(t) : ruled_is_stale(f, env, t, o)) {
-            return refusal(env, written_id, t, o);
+    const Sherd__V1__TableDesc *above = t;
+    while (write == RULES_WRITE_ANY && (above = partition_parent(env->catalog, above)) != NULL) {
+        if (partition_key_is_in_the_way(f, env, above, keeps_all_keys(t, sets))) {
+            return refusal(env, t->id, above, ruled_partition_key(above));
         }
     }
     return NULL;
+}
+
+struct status *rules_admit_insert(struct fiber *f, const struct plan_env *env,
+                                  const Sherd__V1__TableDesc *t, struct ruled o)
+{
+    bool refuses = o.kind == RULED_PARTITION_KEY
+                       ? partition_key_is_in_the_way(f, env, t, false)
+                       : is_in_the_way(f, env, t, o, RULES_WRITE_ANY, NULL);
+    return refuses ? refusal(env, t->id, t, o) : NULL;
+}
+
+struct status *rules_admit_read(struct fiber *f, const struct plan_env *env,
+                                const Sherd__V1__TableDesc *t, uint32_t ordinal)
+{
+    struct ruled o;
+    bool refuses = t->columns[ordinal]->generated_sql[0] != '\0' &&
+                   is_left_to_session(env->catalog, t) &&
+                   ruled_find(t, RULED_COLUMN, ordinal, &o) && ruled_is_stale(f, env, t, o);
+    return refuses ? refusal(env, t->id, t, o) : NULL;
 }
 
 bool rules_hold_writers(struct fiber *f, struct router *r, uint32_t table_id)
@@ -417,7 +499,7 @@ bool rules_hold_writers(struct fiber *f, struct router *r, uint32_t table_id)
     struct catalog *c = catalog_current(router_catalog(r));
     const Sherd__V1__TableDesc *t = catalog_table_by_id(c, table_id);
     struct plan_env env = env_of_system(r, c, t != NULL ? t->database_id : 0, EXEMPT_SERVER_WORK);
-    struct status *st = t != NULL ? rules_admit_write(f, &env, t, RULES_WRITE_ANY) : NULL;
+    struct status *st = t != NULL ? rules_admit_write(f, &env, t, RULES_WRITE_ANY, NULL) : NULL;
     bool holds = rules_error_passes(st);
     status_free(st);
     catalog_unref(c);

@@ -36,10 +36,17 @@ enum rules_write {
     RULES_WRITE_DELETE,
     RULES_WRITE_RECOMPUTE, /* It sets only generated columns. */
 };
-/* 55000 if the write could make a stale object of t wrong for somebody, or add a duplicate. */
+/* 55000 if the write could make a stale object of t wrong for somebody, or add a duplicate. `sets` tells
+ * by ordinal which columns an UPDATE assigns. It is NULL unless each row keeps its table and primary key. */
 struct status *rules_admit_write(struct fiber *f, const struct plan_env *env,
-                                 const Sherd__V1__TableDesc *t,
-                                 enum rules_write write) STATUS_MUST_CHECK;
+                                 const Sherd__V1__TableDesc *t, enum rules_write write,
+                                 const bool *sets) STATUS_MUST_CHECK;
+/* The error that this one object of t has for an INSERT, or NULL. */
+struct status *rules_admit_insert(struct fiber *f, const struct plan_env *env,
+                                  const Sherd__V1__TableDesc *t, struct ruled o) STATUS_MUST_CHECK;
+/* 55000 for a stale generated column of a temporary table, which no job can reach. */
+struct status *rules_admit_read(struct fiber *f, const struct plan_env *env,
+                                const Sherd__V1__TableDesc *t, uint32_t ordinal) STATUS_MUST_CHECK;
 /* Whether that error ends by itself. env->lookups->locked_table is then the table that refuses. */
 bool rules_error_passes(const struct status *st);
 /* Whether the table has such an error for its writers in the router's newest catalog. */

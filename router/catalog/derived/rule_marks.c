@@ -28,14 +28,19 @@ struct ruled ruled_partition_key(const Sherd__V1__TableDesc *t)
     return (struct ruled){RULED(RULED_PARTITION_KEY, 0, t->name, t->partition_key)};
 }
 
+bool column_may_have_domain(const Sherd__V1__ColumnDesc *c)
+{
+    return c->domain != 0 || type_is_row(c->type) || type_is_row(type_element(c->type));
+}
+
 /* A partitioned table has no rows, so its columns and constraints do not count. */
 static bool object_at(const Sherd__V1__TableDesc *t, size_t at, struct ruled *out)
 {
     if (at < t->n_columns) {
         Sherd__V1__ColumnDesc *c = t->columns[at];
         *out = (struct ruled){RULED(RULED_COLUMN, c->ordinal, c->name, c), .column = c};
-        return (c->generated_sql[0] != '\0' || c->domain != 0) && !c->dropped && !c->is_virtual &&
-               t->partition_key == NULL;
+        return (c->generated_sql[0] != '\0' || column_may_have_domain(c)) && !c->dropped &&
+               !c->is_virtual && t->partition_key == NULL;
     }
     at -= t->n_columns;
     if (at < t->n_indexes) {
@@ -104,17 +109,34 @@ bool index_is_constraining(const Sherd__V1__IndexDesc *ix)
            ix->deferral != SHERD__V1__DEFERRAL__DEFERRAL_NEVER;
 }
 
+static bool is_in_word(char c)
+{
+    return c == '_' || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
+}
+
+/* A text spells a name that contains a quote otherwise, so such a name always counts. */
+static bool may_name(const char *sql, const char *name)
+{
+    bool may = sql[0] != '\0' && strchr(name, '"') != NULL;
+    for (const char *at = sql; !may && *at != '\0' && (at = strstr(at, name)) != NULL; at++) {
+        may = (at == sql || !is_in_word(at[-1])) && !is_in_word(at[strlen(name)]);
+    }
+    return may;
+}
+
+/* The table's name stands for the whole row. */
+static bool may_read(const Sherd__V1__TableDesc *t, const char *sql, uint32_t ordinal)
+{
+    return may_name(sql, t->columns[ordinal]->name) || may_name(sql, t->name);
+}
+
 bool index_reads_column(const Sherd__V1__TableDesc *t, const Sherd__V1__IndexDesc *ix,
                         uint32_t ordinal)
 {
-    const char *name = t->columns[ordinal]->name;
-    bool is_quoted_oddly = strchr(name, '"') != NULL;
-    bool reads =
-        ix->where_sql[0] != '\0' && (is_quoted_oddly || strstr(ix->where_sql, name) != NULL);
+    bool reads = may_read(t, ix->where_sql, ordinal);
     for (size_t i = 0; i < ix->n_columns; i++) {
         const Sherd__V1__ColumnDesc *c = t->columns[ix->columns[i]->ordinal];
-        reads |= c->ordinal == ordinal ||
-                 (c->is_virtual && (is_quoted_oddly || strstr(c->generated_sql, name) != NULL));
+        reads |= c->ordinal == ordinal || (c->is_virtual && may_read(t, c->generated_sql, ordinal));
     }
     return reads;
 }

@@ -15,7 +15,7 @@
 
 #define RULES_MARK "stale"
 
-/* A column counts if it is generated, or has a domain, whose constraints apply to it. */
+/* A column counts if it is generated, or may have a domain, whose constraints apply to it. */
 enum ruled_kind { RULED_COLUMN, RULED_INDEX, RULED_CHECK, RULED_PARTITION_KEY };
 
 /* It points into its table's descriptor, and may be changed only if that is a private copy. */
@@ -35,6 +35,8 @@ struct ruled {
 struct ruled ruled_index(const Sherd__V1__IndexDesc *ix);
 struct ruled ruled_check(const Sherd__V1__ConstraintDesc *k);
 struct ruled ruled_partition_key(const Sherd__V1__TableDesc *t);
+/* Whether it has a domain, or is of a composite type, whose fields may have or get one. */
+bool column_may_have_domain(const Sherd__V1__ColumnDesc *c);
 /* Gives the objects in the order of their kinds. *io_position begins at 0. */
 bool ruled_next(const Sherd__V1__TableDesc *t, size_t *io_position, struct ruled *out);
 /* t may be NULL. */
@@ -66,7 +68,7 @@ void ruled_mark(struct arena *a, struct ruled o, const char *problem);
 
 /* Whether it is a unique key or an exclusion constraint. */
 bool index_is_constraining(const Sherd__V1__IndexDesc *ix);
-/* Whether it has the column, or an expression or predicate in which the column's name occurs. */
+/* Whether it has the column, or an expression or predicate that names the column or the whole row. */
 bool index_reads_column(const Sherd__V1__TableDesc *t, const Sherd__V1__IndexDesc *ix,
                         uint32_t ordinal);
 /* index_has_expr() for the indexes that are not abandoned. */

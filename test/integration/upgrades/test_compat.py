@@ -162,6 +162,12 @@ def refused_definitions_are_mended(c):
         expect_write_names(conn, sql, 'constraint "k" of table "t"')
     query(conn, "DROP SCHEMA odd CASCADE")
 
+    query(conn, """BEGIN; CREATE EXTENSION IF NOT EXISTS postgis;
+        CREATE TABLE areas (g geometry, area float8 GENERATED ALWAYS AS (ST_Area(ST_Buffer(g, 2))) STORED UNIQUE)""")
+    found = query(conn, "SELECT * FROM sherd_refused_definitions()")
+    expect(len(found) == 1 and all(part in str(found) for part in ('column "area"', "GEOS", "sherd upgrade finish")), str(found))
+    query(conn, "ROLLBACK")
+
 
 def stored(release):
     def case():

@@ -348,6 +348,8 @@ def index_that_calls_geos(old):
                 expect(False, f"a new node runs {sql}")
             except psycopg2.Error as e:
                 expect(e.pgcode == "55000" and "sherd upgrade finish" in e.diag.message_hint and "REINDEX" not in str(e), str(e))
+        listed = query(new, "SELECT object FROM sherd_refused_definitions() ORDER BY 1")
+        expect(listed == [("index buffers",), ("table areas",)], str(listed))
         for node in 2, 3:
             restart(c, node, SHERDD)
         busy = c.connect_retry(2)
