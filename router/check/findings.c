@@ -137,6 +137,16 @@ struct status *check_row_text(struct checker *c, const Sherd__V1__TableDesc *t, 
     return NULL;
 }
 
+static bool is_being_rebuilt(const Sherd__V1__TableDesc *t, const char *index)
+{
+    bool is = false;
+    for (size_t i = 0; i < t->n_indexes; i++) {
+        is |=
+            strcmp(t->indexes[i]->name, index) == 0 && ruled_is_marked(ruled_index(t->indexes[i]));
+    }
+    return is;
+}
+
 static const char *remedy(struct checker *c, const struct finding *found)
 {
     struct arena *a = c->row_arena;
@@ -149,9 +159,8 @@ static const char *remedy(struct checker *c, const struct finding *found)
     }
     switch (found->problem) {
     case PROBLEM_OUTDATED_INDEX:
-        if (strcmp(found->object, t->indexes[0]->name) == 0 &&
-            ruled_is_old_primary_key(c->x->env.catalog, t, ruled_index(t->indexes[0]))) {
-            return "Delete the rows with equal keys, drop the primary key, and add it again.";
+        if (is_being_rebuilt(t, found->object)) {
+            return "The cluster rebuilds it by itself. See sherd status.";
         }
         [[fallthrough]];
     case PROBLEM_MISSING_ENTRY:
@@ -164,6 +173,9 @@ static const char *remedy(struct checker *c, const struct finding *found)
         return "Drop the index, correct its expression or the row, and create the index again.";
     case PROBLEM_DUPLICATE:
     case PROBLEM_EXCLUSION:
+        if (is_being_rebuilt(t, found->object)) {
+            return "Change or delete one of the two rows. The rebuild then finishes by itself.";
+        }
         return arena_printf(a, "Change or delete one of the two rows, then run REINDEX INDEX %s;",
                             in_schema_of(c, t, found->object));
     case PROBLEM_FOREIGN_KEY:

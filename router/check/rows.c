@@ -4,6 +4,7 @@
  */
 #include "checker.h"
 
+#include "analyze/analyze.h"
 #include "analyze/execute_right.h"
 #include "analyze/expr/domain.h"
 #include "analyze/routine/index_code.h"
@@ -12,7 +13,10 @@
 #include "catalog/acl.h"
 #include "catalog/derived/row_values.h"
 #include "catalog/names.h"
+#include "ddl/index/index_routines.h"
 #include "ddl/rules/marking.h"
+#include "sql/array.h"
+#include "sql/composite.h"
 #include "sql/numeric.h"
 #include "sql/spatial/index.h"
 
@@ -22,12 +26,22 @@ struct row_rule {
     bool is_sealed_here;
 };
 
+/* A column, or a field at any depth in one, that has a domain to verify in it. */
+struct field_rule {
+    struct field_rule *next, *fields;
+    int ordinal;
+    type_oid type;
+    struct row_rule rule;                 /* of the field's own domain */
+    const Sherd__V1__TableDesc *as_table; /* for that rule: its only column is the field */
+};
+
 struct row_check {
     bool has_keys; /* This node can compute the keys of the rows. */
     struct checker *c;
     struct table_write rules;
     struct row_rule *checks;    /* by rules.check_exprs */
     struct row_rule *generated; /* by rules.generated */
+    struct field_rule *composites;
     struct datum *row;
     struct slice key;
 };
@@ -65,19 +79,20 @@ static void note_ruled_call(struct expr **node, void *ctx)
     }
 }
 
-/* Makes the expression's routines run as those of an index do, under the session's search path. */
+/* Makes the expression's routines run as those of an index do, under the session's settings. */
 static void seal_calls(const struct row_check *r, struct expr **io)
 {
     const struct plan_env *env = &r->c->x->env;
     struct arena *a = r->c->table_arena;
-    Sherd__V1__IndexCode code = SHERD__V1__INDEX_CODE__INIT;
-    code.settings = ARENA_ARRAY(a, char *, env->search_path_count + 1);
+    struct plan_env shared = *env;
+    shared.search_path_count = 0;
     for (int i = 0; i < env->search_path_count; i++) {
         if (env->search_path[i] != env->temp_schema) {
-            code.settings[code.n_settings++] = arena_printf(
-                a, INDEX_CODE_SCHEMA "%s", schema_name(env->catalog, env->search_path[i]));
+            shared.search_path[shared.search_path_count++] = env->search_path[i];
         }
     }
+    Sherd__V1__IndexCode code = SHERD__V1__INDEX_CODE__INIT;
+    code.settings = index_settings_of(&shared, env->catalog, a, &code.n_settings);
     Sherd__V1__TableDesc holder = *r->rules.table;
     holder.index_code = &code;
     index_code_seal(env, a, &holder, io);
@@ -148,6 +163,50 @@ static void choose_generated(struct row_check *r)
         r->generated[i] = choose_rule(r, item->value, "generated column",
                                       r->rules.table->columns[item->ordinal]->name);
     }
+}
+
+/* Gives `owner` the rules for the fields of its type. A write does not repeat these checks, since a
+ * composite value has passed them when it was made. */
+// NOLINTNEXTLINE(misc-no-recursion): a type cannot contain itself
+static struct status *choose_fields(struct row_check *r, const struct plan_env *env,
+                                    const char *column, struct field_rule *owner)
+{
+    struct arena *a = r->c->table_arena;
+    const Sherd__V1__TypeDesc *row = row_type_in(env->catalog, owner->type);
+    for (size_t i = 0; row != NULL && i < row->n_fields; i++) {
+        const Sherd__V1__TypeField *field = row->fields[i];
+        struct field_rule own = {.next = owner->fields, .ordinal = (int)i, .type = field->type};
+        if (field->dropped) {
+            continue;
+        }
+        if (field->domain != 0 && !domain_has_unvalidated_check(env->catalog, field->domain)) {
+            struct expr *value = expr_column(a, field->type, field->typmod, 0), *judged = NULL;
+            TRY(domain_value(r->c->f, env, a, field->domain, value, &judged));
+            own.rule = choose_rule(r, judged, "a domain in column", column);
+            own.as_table = domain_as_table(a, field->type, field->typmod);
+        }
+        TRY(choose_fields(r, env, column, &own));
+        if (own.rule.e != NULL || own.fields != NULL) {
+            owner->fields = ARENA_NEW(a, struct field_rule);
+            *owner->fields = own;
+        }
+    }
+    return arena_reserve(a, 0);
+}
+
+static struct status *choose_composites(struct row_check *r, const struct plan_env *env)
+{
+    const Sherd__V1__TableDesc *t = r->rules.table;
+    for (size_t i = 0; i < t->n_columns; i++) {
+        const Sherd__V1__ColumnDesc *c = t->columns[i];
+        struct field_rule own = {.next = r->composites, .ordinal = (int)i, .type = c->type};
+        TRY(c->dropped || c->is_virtual ? NULL : choose_fields(r, env, c->name, &own));
+        if (own.fields != NULL) {
+            r->composites = ARENA_NEW(r->c->table_arena, struct field_rule);
+            *r->composites = own;
+        }
+    }
+    return NULL;
 }
 
 /* ---- one row ---- */
@@ -250,6 +309,37 @@ static struct status *verify_condition(struct row_check *r, struct row_rule *rul
     return is_met ? NULL : check_report(r->c, found);
 }
 
+/* A null is not judged, because a field that was added or never assigned is null whatever its domain asks. */
+// NOLINTNEXTLINE(misc-no-recursion): a type cannot contain itself
+static struct status *verify_field(struct row_check *r, struct field_rule *field,
+                                   struct datum value)
+{
+    struct arena *a = r->c->row_arena;
+    if (value.is_null) {
+        return NULL;
+    }
+    if (field->rule.e != NULL) {
+        struct datum judged;
+        struct status *st = check_eval(r->c, field->as_table, field->rule.e, &value, &judged);
+        struct finding found = about_row(r, PROBLEM_CHECK, field->rule.name, NULL);
+        TRY(st != NULL ? report_failure(r, &field->rule, found, st) : NULL);
+    }
+    int count = 1;
+    const struct datum *rows = &value;
+    if (field->fields != NULL && type_element(field->type) != 0) {
+        TRY(arena_reserve(a, (size_t)array_count(&value) * sizeof(value)));
+        rows = array_elements(a, &value, &count);
+    }
+    for (int i = 0; field->fields != NULL && i < count; i++) {
+        struct composite row = {0};
+        TRY(rows[i].is_null ? NULL : composite_read(a, &rows[i], &row));
+        for (struct field_rule *inner = field->fields; inner != NULL; inner = inner->next) {
+            TRY(inner->ordinal < row.n ? verify_field(r, inner, row.v[inner->ordinal]) : NULL);
+        }
+    }
+    return NULL;
+}
+
 static struct status *verify_row(struct row_check *r)
 {
     const struct table_write *rules = &r->rules;
@@ -266,6 +356,9 @@ static struct status *verify_row(struct row_check *r)
                                  about_row(r, PROBLEM_CHECK, r->checks[i].name,
                                            "The row does not satisfy the constraint.")));
         }
+    }
+    for (struct field_rule *column = r->composites; column != NULL; column = column->next) {
+        TRY(verify_field(r, column, r->row[column->ordinal]));
     }
     if (rules->bound != NULL &&
         partition_key_find_uncleared(r->c->x->env.catalog, rules->table) == NULL) {
@@ -287,6 +380,7 @@ struct status *check_table_rows(struct checker *c, const Sherd__V1__TableDesc *t
     OWNER_SET(unowned, 0); /* The same goes for the bodies of the keys' functions. */
     struct status *st = table_write_make(c->f, &env, c->table_arena, unowned, NULL, &r.rules);
     r.rules.table = t;
+    st = st != NULL ? st : choose_composites(&r, &env);
     if (st != NULL) {
         return check_report_error(c, (struct finding){.problem = PROBLEM_DEFINITION, .table = t},
                                   st);

@@ -3,6 +3,7 @@
 
 #include "analyze/expr/old_rules.h"
 #include "analyze/rules/stale.h"
+#include "analyze/rules/uses.h"
 #include "base/log.h"
 #include "catalog/partition.h"
 #include "catalog/vector_index.h"
@@ -82,19 +83,33 @@ static struct status *conclude(const struct step *s, const char *problem)
 
 /* ---- columns, constraints and partition keys ---- */
 
+#define SETTINGS_HINT                                                                              \
+    "ALTER FUNCTION ... SET for the setting that it reads, such as TimeZone or DateStyle, with "   \
+    "the value that your sessions use"
+
 static const char *const column_problems[] = {
     [OBSTACLE_ROWS] = "the values of some rows would violate a constraint, or cannot be computed",
     [OBSTACLE_REFERENCE] =
         "values would change that a foreign key refers to. In one transaction, drop that key and "
         "give the referring rows the new values. Add the key again after the rebuild",
-    [OBSTACLE_SETTINGS] = "a function of a generated column depends on the session. Run ALTER "
-                          "FUNCTION ... SET for the setting that it reads, such as TimeZone or "
-                          "DateStyle, with the value that your sessions use",
+    [OBSTACLE_SETTINGS] =
+        "a function of a generated column depends on the session. Run " SETTINGS_HINT,
     [OBSTACLE_OUTSIDE] =
         "a function of a generated column depends on a table, the clock, a setting "
         "or the search path, and now gives other values. Give it SET search_path, "
         "or keep the values with ALTER TABLE ... ALTER COLUMN ... DROP EXPRESSION",
 };
+
+/* The rows may be right if a function is falsely declared IMMUTABLE. */
+static const char *violation(const struct step *s, const char *problem)
+{
+    const struct catalog *c = s->d->catalog;
+    return rule_uses_of(c, catalog_zones(c), s->d->a, s->t, s->o).calls_routine
+               ? arena_printf(s->d->a,
+                              "%s. If its function depends on the session, run " SETTINGS_HINT,
+                              problem)
+               : problem;
+}
 
 static struct status *mend_column(struct step *s)
 {
@@ -103,9 +118,10 @@ static struct status *mend_column(struct step *s)
         return NULL;
     }
     const char *known = ruled_problem(s->o);
-    bool was_held_up = known != NULL && strcmp(known, column_problems[OBSTACLE_ROWS]) != 0;
+    const char *of_rows = column_problems[OBSTACLE_ROWS], *casts = NULL;
+    bool was_held_up = known != NULL && strncmp(known, of_rows, strlen(of_rows)) != 0;
     if (s->o.column->generated_sql[0] != '\0') {
-        TRY(rebuild_column(s->d, s->t, s->o.column, !was_held_up, &obstacle));
+        TRY(rebuild_column(s->d, s->t, s->o.column, !was_held_up, &obstacle, &casts));
     }
     /* Its unique keys have been rebuilt from the old values. Without a problem, it gets them marked again. */
     if (was_held_up && obstacle == OBSTACLE_ROWS) {
@@ -113,10 +129,13 @@ static struct status *mend_column(struct step *s)
         return status_new(CONFLICT, "the work on the column begins again");
     }
     bool is_violated = false;
-    if (obstacle == OBSTACLE_NONE && s->o.column->domain != 0) {
+    if (obstacle == OBSTACLE_NONE && column_may_have_domain(s->o.column)) {
         TRY(rebuild_verify(s->d, s->t, s->o, &is_violated));
     }
-    return conclude(s, column_problems[is_violated ? OBSTACLE_ROWS : obstacle]);
+    const char *problem = is_violated ? violation(s, of_rows) : column_problems[obstacle];
+    return conclude(s, casts != NULL ? arena_printf(s->d->a, "%s. Through a cast, it may call %s",
+                                                    problem, casts)
+                                     : problem);
 }
 
 /* Its bounds were sorted by their bytes, and could overlap in the order of the collation. */
@@ -144,7 +163,7 @@ static struct status *verify_condition(struct step *s)
     }
     TRY(rebuild_verify(s->d, s->t, s->o, &is_violated));
     const char *problem =
-        is_check ? "some rows violate it" : "some rows lie in the wrong partition";
+        is_check ? violation(s, "some rows violate it") : "some rows lie in the wrong partition";
     return conclude(s, is_violated ? problem : NULL);
 }
 

@@ -275,6 +275,12 @@ static struct status *differs_sql(const struct column_pass *p, const Sherd__V1__
     return NULL;
 }
 
+/* The functions of the users' casts that count: all, and those that read more than their arguments. */
+struct cast_names {
+    struct ddl *d;
+    const char *all, *outside;
+};
+
 struct outside_search {
     struct plan_env env;
     struct schema_list schemas;
@@ -282,6 +288,7 @@ struct outside_search {
     const char *sql;
     const Sherd__V1__RoutineDesc *routine; /* the one whose namesakes are visited */
     bool has_routine, has_namesake, is_found;
+    struct cast_names *casts;
 };
 
 static bool see_namesake(void *ctx, const Sherd__V1__RoutineDesc *d)
@@ -343,22 +350,48 @@ static bool may_occur(const struct outside_search *s, type_oid type)
     return may;
 }
 
+static const char *with_function(struct ddl *d, const char *list,
+                                 const Sherd__V1__RoutineDesc *cast)
+{
+    const Sherd__V1__RoutineDesc *f = catalog_routine_by_id(d->catalog, cast->cast->function_id);
+    if (f == NULL) {
+        return list;
+    }
+    const char *name = arena_printf(d->a, "function %s.%s()",
+                                    quote_name(d->a, schema_name(d->catalog, f->schema_id)),
+                                    quote_name(d->a, f->name));
+    if (list != NULL && strstr(list, name) != NULL) {
+        return list;
+    }
+    return list != NULL ? arena_printf(d->a, "%s or %s", list, name) : name;
+}
+
 static bool see_cast(void *ctx, const Sherd__V1__RoutineDesc *d)
 {
-    return !may_occur(ctx, d->params[0]->type) || !may_occur(ctx, d->result_type) ||
-           see_call(ctx, d);
+    struct outside_search *s = ctx, own = *s;
+    struct cast_names *casts = s->casts;
+    if (d->cast != NULL && may_occur(s, d->params[0]->type) && may_occur(s, d->result_type)) {
+        own.is_found = false;
+        (void)see_call(&own, d);
+        casts->all = with_function(casts->d, casts->all, d);
+        casts->outside = own.is_found ? with_function(casts->d, casts->outside, d) : casts->outside;
+        s->has_routine = true;
+        s->is_found |= own.is_found;
+    }
+    return true;
 }
 
 /* Whether the text calls a user's function, and whether one reads a table, the clock or a setting although
  * it is declared IMMUTABLE. The text does not show users' casts, so all count whose types can occur. */
 static struct outside_search search_calls(struct ddl *d, const Sherd__V1__TableDesc *t,
-                                          const char *sql)
+                                          const char *sql, struct cast_names *casts)
 {
     struct outside_search s = {
         .env = env_of_system(d->router, d->catalog, t->database_id, EXEMPT_SERVER_WORK),
         .schemas = schemas_of(d->catalog, t->database_id, d->a),
         .table = t,
-        .sql = sql};
+        .sql = sql,
+        .casts = casts};
     struct id_scanner scanner = {.sql = sql};
     struct id_token token;
     while (id_scanner_next(&scanner, &token)) {
@@ -376,6 +409,7 @@ static struct outside_search search_calls(struct ddl *d, const Sherd__V1__TableD
  * of its columns differs. It is NULL if it has no columns. */
 struct hazards {
     const char *of_references, *of_routines, *of_outside;
+    struct cast_names casts;
 };
 
 static const char *either(struct arena *a, const char *first, const char *second)
@@ -396,7 +430,7 @@ static struct status *find_hazards(const struct column_pass *p, const Sherd__V1_
         if (is_referenced(p->d->catalog, t, c->name)) {
             out->of_references = either(p->d->a, out->of_references, differs);
         }
-        struct outside_search calls = search_calls(p->d, t, c->generated_sql);
+        struct outside_search calls = search_calls(p->d, t, c->generated_sql, &out->casts);
         if (calls.has_routine) {
             out->of_routines = either(p->d->a, out->of_routines, differs);
         }
@@ -455,7 +489,7 @@ static struct status *update_all(struct column_pass *p, const char *table, const
 
 struct status *rebuild_column(struct ddl *d, const Sherd__V1__TableDesc *t,
                               const Sherd__V1__ColumnDesc *c, bool skips_rows,
-                              enum column_obstacle *out)
+                              enum column_obstacle *out, const char **out_casts)
 {
     const Sherd__V1__IndexDesc *primary = t->indexes[0];
     struct own_session s SCOPED(own_session_close) = {0};
@@ -466,7 +500,7 @@ struct status *rebuild_column(struct ddl *d, const Sherd__V1__TableDesc *t,
                             .owner = OWNER_OF(d->catalog, t),
                             .width = primary->n_columns,
                             .skips_rows = skips_rows};
-    struct hazards hazards = {0};
+    struct hazards hazards = {.casts.d = d};
     TRY(find_hazards(&p, t, &hazards));
     const char *differs = NULL;
     TRY(differs_sql(&p, t, c, &differs));
@@ -491,6 +525,9 @@ struct status *rebuild_column(struct ddl *d, const Sherd__V1__TableDesc *t,
     TRY(probe_kept(&p, table, hazards.of_outside, OBSTACLE_OUTSIDE));
     TRY(update_all(&p, table, key));
     *out = p.obstacle;
+    *out_casts = p.obstacle == OBSTACLE_SETTINGS  ? hazards.casts.all
+                 : p.obstacle == OBSTACLE_OUTSIDE ? hazards.casts.outside
+                                                  : NULL;
     /* The statements went by names, which another table or column may have taken. */
     SCOPED_CATALOG(now, d->router);
     const Sherd__V1__TableDesc *is = catalog_table_by_id(now, t->id);

@@ -6,6 +6,7 @@
 #include "base/scoped.h"
 #include "catalog/collation.h"
 #include "catalog/definition.h"
+#include "catalog/derived/row_values.h"
 #include "catalog/routine_names.h"
 #include "metadata/rule_set.h"
 #include "sql/calls.h"
@@ -22,6 +23,7 @@ struct search {
     const struct zone_set *zones;
     struct arena *a;
     const Sherd__V1__TableDesc *table;
+    type_oid value_type; /* of VALUE, while the constraints of a domain are read */
     struct rule_uses found;
 };
 
@@ -194,7 +196,8 @@ static unsigned rules_of_function(const struct func_def *f)
 static bool is_at_hand(const struct search *s, const struct sql_words *w, type_oid type)
 {
     const struct type_info *info = type_is_user(type) ? NULL : type_find(type);
-    bool is = type == TYPE_FLOAT8 || info == NULL || has_word(w, info->name);
+    bool is =
+        type == TYPE_FLOAT8 || type == s->value_type || info == NULL || has_word(w, info->name);
     for (size_t i = 0; !is && i < s->table->n_columns; i++) {
         is = s->table->columns[i]->type == type;
     }
@@ -360,16 +363,27 @@ static void use_text(struct search *s, const char *sql)
 
 /* ---- objects ---- */
 
-static void use_domain(struct search *s, const Sherd__V1__ColumnDesc *c)
+/* For a value of the column c, or a field at any depth in it. `declared` is its domain, or 0. */
+// NOLINTNEXTLINE(misc-no-recursion): a type cannot contain itself
+static void use_domains(struct search *s, const Sherd__V1__ColumnDesc *c, type_oid type,
+                        type_oid declared)
 {
+    const struct catalog *catalog = s->env.catalog;
     const Sherd__V1__TypeDesc *domain = NULL;
-    for (type_oid oid = c->domain;
-         type_is_user(oid) && s->env.catalog != NULL &&
-         (domain = catalog_type_by_id(s->env.catalog, type_user_id(oid))) != NULL;
+    for (type_oid oid = declared;
+         type_is_user(oid) && (domain = catalog_type_by_id(catalog, type_user_id(oid))) != NULL;
          oid = domain->below) {
+        s->value_type = domain->base_type;
         for (size_t i = 0; i < domain->n_checks; i++) {
             use_text(s, domain->checks[i]->check_sql);
+            use_casts(s, domain->checks[i]->check_sql);
             use_collation_of(s, c);
+        }
+    }
+    const Sherd__V1__TypeDesc *row = row_type_in(catalog, type);
+    for (size_t i = 0; row != NULL && i < row->n_fields; i++) {
+        if (!row->fields[i]->dropped) {
+            use_domains(s, c, row->fields[i]->type, row->fields[i]->domain);
         }
     }
 }
@@ -417,7 +431,9 @@ struct rule_uses rule_uses_of(const struct catalog *c, const struct zone_set *zo
     case RULED_COLUMN:
         use_text(&s, o.column->generated_sql);
         use_casts(&s, o.column->generated_sql);
-        use_domain(&s, o.column);
+        if (c != NULL) {
+            use_domains(&s, o.column, o.column->type, o.column->domain);
+        }
         return s.found;
     case RULED_CHECK:
         use_text(&s, o.check->check_sql);

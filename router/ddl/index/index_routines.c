@@ -28,28 +28,33 @@ static const Sherd__V1__TableDesc *table_with_key(struct ddl *d, const char *sql
     return t;
 }
 
-/* Those of the session that can change the result of a function. */
-static char **session_settings(struct ddl *d, size_t *out_count)
+char **index_settings_of(const struct plan_env *env, const struct catalog *c, struct arena *a,
+                         size_t *out_count)
 {
     static const char *const names[] = {"TimeZone",           "DateStyle",
                                         "IntervalStyle",      "bytea_output",
                                         "extra_float_digits", "default_text_search_config"};
     size_t count = sizeof(names) / sizeof(names[0]);
-    const struct plan_env *env = d->x != NULL ? &d->x->env : &(struct plan_env){0};
-    char **settings = ARENA_ARRAY(d->a, char *, count + (size_t)env->search_path_count);
+    char **settings = ARENA_ARRAY(a, char *, count + (size_t)env->search_path_count);
     size_t n = 0;
     for (size_t i = 0; i < count; i++) {
         const char *value = env_setting(env, names[i]);
         if (value != NULL) {
-            settings[n++] = arena_printf(d->a, "%s=%s", names[i], value);
+            settings[n++] = arena_printf(a, "%s=%s", names[i], value);
         }
     }
     for (int i = 0; i < env->search_path_count; i++) {
-        settings[n++] = arena_printf(d->a, INDEX_CODE_SCHEMA "%s",
-                                     schema_name(d->catalog, env->search_path[i]));
+        settings[n++] =
+            arena_printf(a, INDEX_CODE_SCHEMA "%s", schema_name(c, env->search_path[i]));
     }
     *out_count = n;
     return settings;
+}
+
+static char **session_settings(struct ddl *d, size_t *out_count)
+{
+    const struct plan_env *env = d->x != NULL ? &d->x->env : &(struct plan_env){0};
+    return index_settings_of(env, d->catalog, d->a, out_count);
 }
 
 /* Whether a name in a body can mean this routine only. Another overload may never be called. */

@@ -26,5 +26,8 @@ void index_routines_record(struct ddl *d, Sherd__V1__TableDesc *t);
 /* After a statement: rebuilds the indexes whose functions may give other results now. Refuses the
  * statement if that is true of a partition key. */
 struct status *index_routines_follow(struct ddl *d) STATUS_MUST_CHECK;
+/* The session's settings that can change the result of a function, as IndexCode.settings has them. */
+char **index_settings_of(const struct plan_env *env, const struct catalog *c, struct arena *a,
+                         size_t *out_count);
 
 #endif

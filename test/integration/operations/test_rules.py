@@ -128,17 +128,38 @@ def rows_in_the_way():
             INSERT INTO bookings VALUES (1, 7, {EVENING}), (2, 7, {MORNING}); INSERT INTO stays SELECT id, at FROM bookings;
             INSERT INTO shifts SELECT id, at FROM bookings; INSERT INTO events SELECT id, at FROM bookings;
             INSERT INTO calls VALUES (1, {EVENING});
-            CREATE TEMP TABLE own (at timestamptz); CREATE INDEX ON own ({DAY}); INSERT INTO own VALUES ({EVENING})""")
+            CREATE TEMP TABLE own (at timestamptz); CREATE INDEX ON own ({DAY}); INSERT INTO own VALUES ({EVENING});
+            CREATE TEMP TABLE own_days (id int PRIMARY KEY, at timestamptz, day date GENERATED ALWAYS AS {DAY} STORED);
+            CREATE INDEX ON own_days (day); INSERT INTO own_days VALUES (1, {EVENING});
+            CREATE DOMAIN timely AS timestamptz CHECK ({DAY.replace("(at ", "(VALUE ")} < '2020-01-16');
+            CREATE TYPE visit AS (n int, at timely); CREATE TYPE tour AS (visits visit[], stops timely[]);
+            CREATE TABLE nested (id int PRIMARY KEY, one visit, many timely[], deep tour);
+            INSERT INTO nested VALUES (1, ROW(1, {EVENING}), NULL, NULL), (2, NULL, ARRAY[{EVENING}], NULL),
+                (3, NULL, NULL, ROW(ARRAY[NULL, ROW(1, {EVENING})]::visit[], NULL)), (4, NULL, NULL, ROW(NULL, ARRAY[{EVENING}])),
+                (5, ROW(1, NULL), '{{}}', ROW(ARRAY[ROW(1, '2020-01-01Z')]::visit[], NULL))""")
+        own_day = "SELECT id FROM own_days WHERE day = '2020-01-15'"
+        same(query(db, own_day), [(1,)])
         move_lima(c)
         same(error_of(db, f"INSERT INTO bookings VALUES (3, 7, {MORNING})"), "23505")  # It waits for the guard.
         same(query(db, f"SELECT count(*) FROM own WHERE {DAY} = '2020-01-16'"), [(1,)])
         same(error_of(db, "DELETE FROM own"), "55000")
         query(db, "REINDEX TABLE own; DELETE FROM own")
+        for sql in (own_day, "TABLE own_days", "SELECT o FROM own_days o", "SELECT id FROM own_days ORDER BY day",
+                    "SELECT max(day) FROM own_days", "SELECT 1 FROM shifts JOIN own_days USING (day)", "DELETE FROM own_days RETURNING day",
+                    "INSERT INTO own_days VALUES (1) ON CONFLICT (id) DO UPDATE SET at = own_days.day"):
+            same((sql, error_of(db, sql)), (sql, "55000"))
+        same(query(db, "SELECT id FROM own_days"), [(1,)])
+        query(db, f"ALTER TABLE own_days ALTER day SET EXPRESSION AS {DAY}")
+        same(query(db, "SELECT day::text FROM own_days"), [("2020-01-16",)])
+        await_blocked(c, *(f'column "{name}" of table "nested" in database "sherd" cannot' for name in ("one", "many", "deep")))
+        same([(name, key) for name, _, key in findings(db, "nested")],
+             [("deep", "id = 3"), ("deep", "id = 4"), ("many", "id = 2"), ("one", "id = 1")])
         await_blocked(c, 'index "one_a_day"', 'index "apart"', 'index "shifts_day_key"', 'constraint "in_time"',
                       'the partition key of table "events"', "sherd_check('public.bookings')")
         expect("2020" not in c.sherd("status")[1], "the status shows values")
         expect(query(db, "SELECT 1 FROM sherd_jobs WHERE kind = 'rebuild'"), "the job is not listed")
         same(findings(db, "bookings"), [("one_a_day", "duplicate key", "id = 2")])
+        expect("REINDEX" not in str(query(db, "SELECT remedy FROM sherd_check('bookings', 'stays')")), "it advises REINDEX")
         query(db, "CREATE TABLE alike (LIKE bookings INCLUDING ALL)")  # It leaves the guard out.
         same(query(db, "SELECT count(*) FROM pg_indexes WHERE tablename = 'alike'"), [(2,)])
         same(findings(db, "calls"), [("in_time", "check violation", "id = 1")])
@@ -157,6 +178,7 @@ def rows_in_the_way():
         query(earlier, "BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT count(*) FROM pg_class")
         query(db, "UPDATE bookings SET room = 9 WHERE id = 2; DELETE FROM stays WHERE id = 2; DELETE FROM calls")
         query(db, "UPDATE shifts SET at = at + interval '1 day' WHERE id = 2; UPDATE events SET at = at")
+        query(db, "DELETE FROM nested WHERE id < 5")
         await_rebuilt(c, db)
         same(error_of(earlier, f"SELECT count(*) FROM events WHERE {DAY} = '2020-01-16'"), "40001")
         query(earlier, "ROLLBACK")
@@ -164,6 +186,35 @@ def rows_in_the_way():
         query(db, f"INSERT INTO bookings VALUES (5, 9, {EVENING}) ON CONFLICT (room, {DAY}) DO NOTHING")
         same(query(db, "SELECT count(*) FROM bookings"), [(3,)])
         expect("before" not in str(query(db, f"EXPLAIN SELECT FROM events WHERE {DAY} = '2020-01-16'")), "it does not prune again")
+
+
+def writes_beside_a_rebuild():
+    """Writes that cannot add a duplicate go on. While the rebuild computes a slow key, one of them begins and holds it up."""
+    with Servers(1) as c:
+        db, holder = c.connect(), c.connect()
+        query(db, f"""
+            CREATE FUNCTION slow_day(at timestamptz) RETURNS date IMMUTABLE LANGUAGE plpgsql AS $$BEGIN
+                FOR i IN 1..CASE WHEN {DAY} = '2020-01-16' AND at = {EVENING} THEN 50000000 ELSE 0 END LOOP END LOOP;
+                RETURN {DAY}; END$$;
+            CREATE TABLE slots (id int PRIMARY KEY, at timestamptz, is_open bool DEFAULT true, n int DEFAULT 0);
+            CREATE UNIQUE INDEX ON slots (slow_day(at)) WHERE is_open;
+            INSERT INTO slots SELECT i, {EVENING} + i * interval '24 h' FROM generate_series(0, 99) i;
+            INSERT INTO slots VALUES (100, {EVENING} + interval '25 h', false)""")
+        move_lima(c)
+        query(holder, "BEGIN; DELETE FROM slots WHERE id = 50")
+        query(db, "SET lock_timeout = '5s'; UPDATE slots SET n = n + 1 WHERE id BETWEEN 1 AND 9; DELETE FROM slots WHERE id = 90")
+        query(db, "SET lock_timeout = '50ms'")
+        rivals = [f"INSERT INTO slots VALUES (200, {MORNING} + interval '5 days')", "UPDATE slots SET is_open = true WHERE id = 100",
+                  "UPDATE slots SET at = at + interval '24 h' WHERE id = 7"]
+        same([error_of(db, sql) for sql in rivals], ["55P03"] * len(rivals))
+        same(error_of(holder, f"SAVEPOINT s; {rivals[0]}"), "40001")
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            errors = pool.map(lambda sql: error_of(c.connect(), sql), rivals)
+            query(holder, "ROLLBACK")
+            same(list(errors), ["23505"] * len(rivals))
+        query(db, "RESET lock_timeout; DELETE FROM slots WHERE id = 0")
+        await_rebuilt(c, db)
+        same(query(db, "SELECT count(*), sum(n) FROM slots"), [(99, 9)])
 
 
 def columns_that_must_wait():
@@ -193,11 +244,22 @@ def columns_that_must_wait():
             CREATE FUNCTION public.picked(timestamptz) RETURNS int IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN pick(); END';
             CREATE TABLE public.picks (at timestamptz, n int GENERATED ALWAYS AS (picked(at)) STORED);
             INSERT INTO picks VALUES ({EVENING}); SET search_path = public, lib;
+            CREATE TABLE opened (at timestamptz CHECK (extract(hour FROM wall(at)) = 21)); INSERT INTO opened VALUES ({EVENING});
+            CREATE TYPE hour AS (n int); CREATE FUNCTION to_hour(t timestamptz) RETURNS hour IMMUTABLE LANGUAGE plpgsql
+                AS 'BEGIN RETURN ROW(extract(hour FROM t)::int); END';
+            CREATE CAST (timestamptz AS hour) WITH FUNCTION to_hour(timestamptz);
+            CREATE TABLE casts (at timestamptz, h hour GENERATED ALWAYS AS (at::hour) STORED); INSERT INTO casts VALUES ({EVENING});
+            SET TimeZone = 'Asia/Dubai'; ALTER DATABASE sherd SET TimeZone = 'Asia/Dubai';
+            CREATE FUNCTION at_midnight(t timestamptz) RETURNS bool IMMUTABLE LANGUAGE plpgsql
+                AS 'BEGIN RETURN extract(hour FROM t) = 0; END';
+            CREATE TABLE closed (at timestamptz CHECK (at_midnight(at))); INSERT INTO closed VALUES ({EVENING});
+            SET TimeZone = 'Europe/Berlin';
             CREATE TABLE logs (at timestamptz) PARTITION BY RANGE ({DAY}); CREATE TABLE all_logs PARTITION OF logs DEFAULT""")
         earlier = c.connect()
         query(earlier, "BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT count(*) FROM pg_class")
         move_lima(c)
-        await_blocked(c, "a foreign key refers to", "ALTER FUNCTION", "DROP EXPRESSION",
+        await_blocked(c, "a foreign key refers to", "ALTER FUNCTION", "DROP EXPRESSION", "it may call function public.to_hour()",
+                      "some rows violate it. If its function depends on the session, run ALTER FUNCTION",
                       *(f'of table "{table}" in database "sherd" cannot' for table in ("checked", "clocks", "hours", "picks")))
         noted, walls = "SELECT id FROM days JOIN notes USING (day)", "SELECT DISTINCT day::text, wall::text FROM clocks"
         same(query(db, noted), [(1,)])
@@ -210,6 +272,7 @@ def columns_that_must_wait():
         query(db, "DELETE FROM checked; ALTER FUNCTION wall SET TimeZone = 'Europe/Berlin'")
         query(db, "ALTER TABLE sales ALTER rate DROP EXPRESSION; ALTER FUNCTION hourly SET TimeZone = 'Asia/Kolkata'")
         query(db, "ALTER FUNCTION picked SET search_path = mine")
+        query(db, "ALTER FUNCTION to_hour SET TimeZone = 'Europe/Berlin'; SET TimeZone = 'Asia/Dubai'")
         await_rebuilt(c, db)
         same(query(db, "SELECT rate, (hours.at - h)::text, n FROM sales, hours, picks"), [(20, "00:30:00", 1)])
         query(earlier, "TABLE logs; COMMIT")  # No row was in the way there.
@@ -258,6 +321,6 @@ def a_promoted_standby_goes_on():
 
 
 if __name__ == "__main__":
-    cases = (under_load_with_a_kill, rows_in_the_way, columns_that_must_wait, restores_and_branches,
-             a_promoted_standby_goes_on)
+    cases = (under_load_with_a_kill, rows_in_the_way, writes_beside_a_rebuild, columns_that_must_wait,
+             restores_and_branches, a_promoted_standby_goes_on)
     sys.exit(run_cases([(case.__name__, case) for case in cases if case.__name__ in sys.argv[1:] or len(sys.argv) == 1]))
