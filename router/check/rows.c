@@ -4,7 +4,6 @@
  */
 #include "checker.h"
 
-#include "analyze/analyze.h"
 #include "analyze/execute_right.h"
 #include "analyze/expr/domain.h"
 #include "analyze/routine/index_code.h"
@@ -27,12 +26,13 @@ struct row_rule {
 };
 
 /* A column, or a field at any depth in one, that has a domain to verify in it. */
-struct field_rule {
-    struct field_rule *next, *fields;
+struct value_rule {
+    struct value_rule *next, *fields;
     int ordinal;
     type_oid type;
-    struct row_rule rule;                 /* of the field's own domain */
-    const Sherd__V1__TableDesc *as_table; /* for that rule: its only column is the field */
+    int count;
+    struct row_rule *rules;               /* the constraints of its own domain */
+    const Sherd__V1__TableDesc *as_table; /* for those: its only column is the value */
 };
 
 struct row_check {
@@ -41,7 +41,7 @@ struct row_check {
     struct table_write rules;
     struct row_rule *checks;    /* by rules.check_exprs */
     struct row_rule *generated; /* by rules.generated */
-    struct field_rule *composites;
+    struct value_rule *domains;
     struct datum *row;
     struct slice key;
 };
@@ -57,11 +57,6 @@ static struct finding about_row(const struct row_check *r, enum problem problem,
 }
 
 /* ---- which conditions can be verified ---- */
-
-static void note_ordinal(void *ctx, int ordinal)
-{
-    *(int *)ctx = ordinal;
-}
 
 struct rule_search {
     const struct row_check *r;
@@ -134,24 +129,12 @@ static struct row_rule choose_rule(struct row_check *r, const struct expr *e, co
 
 static void choose_checks(struct row_check *r)
 {
-    const Sherd__V1__TableDesc *t = r->rules.table;
     r->checks = ARENA_ARRAY(r->c->table_arena, struct row_rule, r->rules.nchecks + 1);
     for (int i = 0; i < r->rules.nchecks; i++) {
-        const Sherd__V1__ConstraintDesc *constraint = r->rules.checks[i];
-        int ordinal = 0;
-        if (constraint == NULL) { /* the conditions of one column's domain */
-            expr_vars(r->rules.check_exprs[i], note_ordinal, &ordinal);
+        const Sherd__V1__ConstraintDesc *constraint = r->rules.checks[i]; /* NULL for a domain */
+        if (constraint != NULL && constraint->validated) {
+            r->checks[i] = choose_rule(r, r->rules.check_exprs[i], "constraint", constraint->name);
         }
-        const Sherd__V1__ColumnDesc *column = t->columns[ordinal];
-        const char *name = constraint != NULL ? constraint->name : column->name;
-        if (constraint != NULL
-                ? !constraint->validated
-                : domain_has_unvalidated_check(r->c->x->env.catalog, column->domain)) {
-            continue;
-        }
-        r->checks[i] =
-            choose_rule(r, r->rules.check_exprs[i],
-                        constraint != NULL ? "constraint" : "the domain of column", name);
     }
 }
 
@@ -165,46 +148,62 @@ static void choose_generated(struct row_check *r)
     }
 }
 
-/* Gives `owner` the rules for the fields of its type. A write does not repeat these checks, since a
- * composite value has passed them when it was made. */
-// NOLINTNEXTLINE(misc-no-recursion): a type cannot contain itself
-static struct status *choose_fields(struct row_check *r, const struct plan_env *env,
-                                    const char *column, struct field_rule *owner)
+/* Each constraint gets an EXPR_DOMAIN of its own, so that one which is skipped does not hide the others. */
+static void choose_constraints(struct row_check *r, const struct expr *domain, const char *column,
+                               struct value_rule *out)
 {
     struct arena *a = r->c->table_arena;
-    const Sherd__V1__TypeDesc *row = row_type_in(env->catalog, owner->type);
-    for (size_t i = 0; row != NULL && i < row->n_fields; i++) {
-        const Sherd__V1__TypeField *field = row->fields[i];
-        struct field_rule own = {.next = owner->fields, .ordinal = (int)i, .type = field->type};
-        if (field->dropped) {
-            continue;
+    out->count = domain->nargs / 2; /* The first has no check, and is for NOT NULL. */
+    out->rules = ARENA_ARRAY(a, struct row_rule, out->count);
+    for (int i = domain->negate ? 0 : 1; i < out->count; i++) {
+        struct expr *one = ARENA_NEW(a, struct expr);
+        *one = *domain;
+        one->nargs = i == 0 ? 2 : 4;
+        one->args = ARENA_ARRAY(a, struct expr *, 4);
+        for (int k = 0; k < one->nargs; k++) {
+            one->args[k] = domain->args[k < 2 ? k : (2 * i) + k - 2];
         }
-        if (field->domain != 0 && !domain_has_unvalidated_check(env->catalog, field->domain)) {
-            struct expr *value = expr_column(a, field->type, field->typmod, 0), *judged = NULL;
-            TRY(domain_value(r->c->f, env, a, field->domain, value, &judged));
-            own.rule = choose_rule(r, judged, "a domain in column", column);
-            own.as_table = domain_as_table(a, field->type, field->typmod);
+        out->rules[i] = choose_rule(r, one, "the domain of column", column);
+    }
+}
+
+/* Puts the value's rule in front of the list, unless there is nothing to verify in it. */
+// NOLINTNEXTLINE(misc-no-recursion): a type cannot contain itself
+static struct status *choose_value(struct row_check *r, const struct plan_env *env,
+                                   struct type_field value, int ordinal,
+                                   struct value_rule **io_list)
+{
+    struct arena *a = r->c->table_arena;
+    struct value_rule own = {.next = *io_list, .ordinal = ordinal, .type = value.type};
+    if (value.domain != 0) {
+        struct expr *bare = expr_column(a, value.type, value.typmod, 0), *judged = NULL;
+        TRY(domain_validated_value(r->c->f, env, a, value.domain, bare, &judged));
+        if (judged != bare) {
+            choose_constraints(r, judged, value.name, &own);
+            own.as_table = domain_as_table(a, value.type, value.typmod);
         }
-        TRY(choose_fields(r, env, column, &own));
-        if (own.rule.e != NULL || own.fields != NULL) {
-            owner->fields = ARENA_NEW(a, struct field_rule);
-            *owner->fields = own;
-        }
+    }
+    const Sherd__V1__TypeDesc *row = row_type_in(env->catalog, value.type);
+    for (int i = row != NULL ? (int)row->n_fields - 1 : -1; i >= 0; i--) {
+        const Sherd__V1__TypeField *f = row->fields[i];
+        struct type_field field = {
+            .type = f->type, .typmod = f->typmod, .name = value.name, .domain = f->domain};
+        TRY(f->dropped ? NULL : choose_value(r, env, field, i, &own.fields));
+    }
+    if (own.count > 0 || own.fields != NULL) {
+        *io_list = ARENA_NEW(a, struct value_rule);
+        **io_list = own;
     }
     return arena_reserve(a, 0);
 }
 
-static struct status *choose_composites(struct row_check *r, const struct plan_env *env)
+static struct status *choose_domains(struct row_check *r, const struct plan_env *env)
 {
-    const Sherd__V1__TableDesc *t = r->rules.table;
-    for (size_t i = 0; i < t->n_columns; i++) {
-        const Sherd__V1__ColumnDesc *c = t->columns[i];
-        struct field_rule own = {.next = r->composites, .ordinal = (int)i, .type = c->type};
-        TRY(c->dropped || c->is_virtual ? NULL : choose_fields(r, env, c->name, &own));
-        if (own.fields != NULL) {
-            r->composites = ARENA_NEW(r->c->table_arena, struct field_rule);
-            *r->composites = own;
-        }
+    for (int i = (int)r->rules.table->n_columns - 1; i >= 0; i--) {
+        const Sherd__V1__ColumnDesc *c = r->rules.table->columns[i];
+        struct type_field column = {
+            .type = c->type, .typmod = c->typmod, .name = c->name, .domain = c->domain};
+        TRY(c->dropped || c->is_virtual ? NULL : choose_value(r, env, column, i, &r->domains));
     }
     return NULL;
 }
@@ -309,32 +308,37 @@ static struct status *verify_condition(struct row_check *r, struct row_rule *rul
     return is_met ? NULL : check_report(r->c, found);
 }
 
-/* A null is not judged, because a field that was added or never assigned is null whatever its domain asks. */
+/* A null field is not judged, because one that was added or never assigned is null whatever its domain asks. */
 // NOLINTNEXTLINE(misc-no-recursion): a type cannot contain itself
-static struct status *verify_field(struct row_check *r, struct field_rule *field,
+static struct status *verify_value(struct row_check *r, const struct value_rule *v,
                                    struct datum value)
 {
     struct arena *a = r->c->row_arena;
-    if (value.is_null) {
-        return NULL;
-    }
-    if (field->rule.e != NULL) {
+    for (int i = 0; i < v->count; i++) {
+        struct row_rule *rule = &v->rules[i];
         struct datum judged;
-        struct status *st = check_eval(r->c, field->as_table, field->rule.e, &value, &judged);
-        struct finding found = about_row(r, PROBLEM_CHECK, field->rule.name, NULL);
-        TRY(st != NULL ? report_failure(r, &field->rule, found, st) : NULL);
+        struct status *st =
+            rule->e != NULL ? check_eval(r->c, v->as_table, rule->e, &value, &judged) : NULL;
+        TRY(st != NULL ? report_failure(r, rule, about_row(r, PROBLEM_CHECK, rule->name, NULL), st)
+                       : NULL);
+    }
+    if (value.is_null || v->fields == NULL) {
+        return NULL;
     }
     int count = 1;
     const struct datum *rows = &value;
-    if (field->fields != NULL && type_element(field->type) != 0) {
+    if (type_element(v->type) != 0) {
         TRY(arena_reserve(a, (size_t)array_count(&value) * sizeof(value)));
         rows = array_elements(a, &value, &count);
     }
-    for (int i = 0; field->fields != NULL && i < count; i++) {
-        struct composite row = {0};
-        TRY(rows[i].is_null ? NULL : composite_read(a, &rows[i], &row));
-        for (struct field_rule *inner = field->fields; inner != NULL; inner = inner->next) {
-            TRY(inner->ordinal < row.n ? verify_field(r, inner, row.v[inner->ordinal]) : NULL);
+    for (int i = 0; i < count; i++) {
+        struct composite row;
+        if (rows[i].is_null) {
+            continue;
+        }
+        TRY(composite_read(a, &rows[i], &row));
+        for (const struct value_rule *f = v->fields; f != NULL && f->ordinal < row.n; f = f->next) {
+            TRY(row.v[f->ordinal].is_null ? NULL : verify_value(r, f, row.v[f->ordinal]));
         }
     }
     return NULL;
@@ -350,15 +354,15 @@ static struct status *verify_row(struct row_check *r)
             TRY(verify_generated(r, &r->generated[i], rules->generated[i].ordinal));
         }
     }
+    for (const struct value_rule *column = r->domains; column != NULL; column = column->next) {
+        TRY(verify_value(r, column, r->row[column->ordinal]));
+    }
     for (int i = 0; i < rules->nchecks; i++) {
         if (r->checks[i].e != NULL) {
             TRY(verify_condition(r, &r->checks[i],
                                  about_row(r, PROBLEM_CHECK, r->checks[i].name,
                                            "The row does not satisfy the constraint.")));
         }
-    }
-    for (struct field_rule *column = r->composites; column != NULL; column = column->next) {
-        TRY(verify_field(r, column, r->row[column->ordinal]));
     }
     if (rules->bound != NULL &&
         partition_key_find_uncleared(r->c->x->env.catalog, rules->table) == NULL) {
@@ -380,7 +384,7 @@ struct status *check_table_rows(struct checker *c, const Sherd__V1__TableDesc *t
     OWNER_SET(unowned, 0); /* The same goes for the bodies of the keys' functions. */
     struct status *st = table_write_make(c->f, &env, c->table_arena, unowned, NULL, &r.rules);
     r.rules.table = t;
-    st = st != NULL ? st : choose_composites(&r, &env);
+    st = st != NULL ? st : choose_domains(&r, &env);
     if (st != NULL) {
         return check_report_error(c, (struct finding){.problem = PROBLEM_DEFINITION, .table = t},
                                   st);

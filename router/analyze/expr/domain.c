@@ -59,6 +59,7 @@ struct domain_node {
     const struct plan_env *env;
     struct arena *a;
     struct expr *e;
+    bool omits_unvalidated;
 };
 
 /* Those of the domain below come first, as in PostgreSQL; each domain's by their names. */
@@ -76,6 +77,9 @@ static struct status *add_checks(struct domain_node *n, const Sherd__V1__TypeDes
     n->e->negate |= t->not_null;
     for (size_t i = 0; i < t->n_checks; i++) {
         struct expr *test;
+        if (n->omits_unvalidated && !t->checks[i]->validated) {
+            continue;
+        }
         struct status *st = domain_check_expr(n->f, n->env, n->a, t->base_type, t->typmod,
                                               t->checks[i]->check_sql, &test);
         TRY(blame_domain(st, t->name, t->checks[i]->name));
@@ -86,15 +90,15 @@ static struct status *add_checks(struct domain_node *n, const Sherd__V1__TypeDes
     return NULL;
 }
 
-struct status *domain_value(struct fiber *f, const struct plan_env *env, struct arena *a,
-                            type_oid domain, struct expr *value, struct expr **out)
+static struct status *make_node(struct domain_node n, type_oid domain, struct expr *value,
+                                struct expr **out)
 {
-    const Sherd__V1__TypeDesc *t = desc_of(env, domain);
+    const Sherd__V1__TypeDesc *t = desc_of(n.env, domain);
     if (t == NULL) {
         return status_new(CONFLICT, "a domain has been dropped");
     }
-    struct expr *args[2] = {value, text_const(a, t->name)};
-    struct domain_node n = {.f = f, .env = env, .a = a, .e = ARENA_NEW(a, struct expr)};
+    struct expr *args[2] = {value, text_const(n.a, t->name)};
+    n.e = ARENA_NEW(n.a, struct expr);
     *n.e = (struct expr){.kind = EXPR_DOMAIN,
                          .type = value->type,
                          .typmod = value->typmod,
@@ -106,6 +110,19 @@ struct status *domain_value(struct fiber *f, const struct plan_env *env, struct 
     TRY(add_checks(&n, t, 0));
     *out = n.e->nargs > 2 || n.e->negate ? n.e : value;
     return NULL;
+}
+
+struct status *domain_value(struct fiber *f, const struct plan_env *env, struct arena *a,
+                            type_oid domain, struct expr *value, struct expr **out)
+{
+    return make_node((struct domain_node){.f = f, .env = env, .a = a}, domain, value, out);
+}
+
+struct status *domain_validated_value(struct fiber *f, const struct plan_env *env, struct arena *a,
+                                      type_oid domain, struct expr *value, struct expr **out)
+{
+    struct domain_node n = {.f = f, .env = env, .a = a, .omits_unvalidated = true};
+    return make_node(n, domain, value, out);
 }
 
 struct status *domain_coerce(struct analyzer *z, struct expr *e, type_oid domain, struct expr **out)

@@ -131,7 +131,8 @@ def rows_in_the_way():
             CREATE TEMP TABLE own (at timestamptz); CREATE INDEX ON own ({DAY}); INSERT INTO own VALUES ({EVENING});
             CREATE TEMP TABLE own_days (id int PRIMARY KEY, at timestamptz, day date GENERATED ALWAYS AS {DAY} STORED);
             CREATE INDEX ON own_days (day); INSERT INTO own_days VALUES (1, {EVENING});
-            CREATE DOMAIN timely AS timestamptz CHECK ({DAY.replace("(at ", "(VALUE ")} < '2020-01-16');
+            CREATE DOMAIN timely AS timestamptz CHECK ({DAY.replace("(at ", "(VALUE ")} < '2020-01-16') CHECK (VALUE < now());
+            ALTER DOMAIN timely ADD CHECK (VALUE > '2000-01-01Z') NOT VALID;
             CREATE TYPE visit AS (n int, at timely); CREATE TYPE tour AS (visits visit[], stops timely[]);
             CREATE TABLE nested (id int PRIMARY KEY, one visit, many timely[], deep tour);
             INSERT INTO nested VALUES (1, ROW(1, {EVENING}), NULL, NULL), (2, NULL, ARRAY[{EVENING}], NULL),
