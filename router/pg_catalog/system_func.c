@@ -706,6 +706,10 @@ static struct status *fn_database_size(struct call *q)
                          ? l.v[i]->id == oid_arg(q, 0)
                          : slice_eq(slice_str(l.v[i]->name), datum_slice(&q->args[0]));
         if (is_it) {
+            struct actor user = env_user(&q->x->env);
+            TRY(actor_is(user, ROLE_READ_ALL_STATS, MEMBER_INHERITS)
+                    ? NULL
+                    : acl_need_on(user, ACL_DATABASE, l.v[i]->id, RIGHT_CONNECT));
             return size_of(q, l.v[i]->id);
         }
     }

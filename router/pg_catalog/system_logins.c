@@ -2,6 +2,7 @@
 #include "system_internal.h"
 
 #include "base/config/outside.h"
+#include "catalog/acl.h"
 #include "router_internal.h"
 
 #include <arpa/inet.h>
@@ -93,6 +94,11 @@ static void rule_row(struct row_maker *m, const struct config_rule *rule, int nu
 FILL(pg_hba_file_rules)
 {
     FILL_UNUSED(f);
+    if (!actor_is_super(env_user(&x->env))) { /* A right to read all tables is not enough. */
+        return status_hint(
+            status_sql(DENIED, "42501", "permission denied for view pg_hba_file_rules"),
+            "Only a superuser can read the login rules.");
+    }
     struct row_maker m;
     rows_begin(&m, x, rows, "pg_catalog", "pg_hba_file_rules");
     const struct config *cfg = x->env.router->config;

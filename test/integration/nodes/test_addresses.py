@@ -67,6 +67,13 @@ def rules_are_listed():
         query(db, "SET sherd.postgres_version = 18")
         rows = query(db, "TABLE pg_hba_file_rules")
         expect(rows == [(row[0], None, *row) for row in wanted], rows)
+        query(db, "CREATE ROLE dumper IN ROLE pg_read_all_data; CREATE ROLE watcher IN ROLE pg_monitor")
+        query(db, "CREATE DATABASE closed")
+        query(db, "REVOKE CONNECT ON DATABASE closed FROM PUBLIC")
+        for sql in "TABLE pg_hba_file_rules", "SELECT pg_database_size('closed')":
+            query(db, f"""DO $$BEGIN SET LOCAL ROLE dumper; EXECUTE $q${sql}$q$; RAISE 'it was allowed';
+                          EXCEPTION WHEN insufficient_privilege THEN END$$""")
+        query(db, "SET ROLE watcher; SELECT pg_database_size('closed'); RESET ROLE")
         query(db, "CREATE TABLE pg_hba_file_rules AS SELECT 1")
         expect(query(db, "TABLE pg_hba_file_rules") == [(1,)], "the view hides a user's table")
 
