@@ -86,26 +86,26 @@ class Maker:
             f"WITH l AS ({read}) UPDATE locked SET v = (SELECT sum(v) FROM l) WHERE {some()} RETURNING *")
 
     def claiming(self):
-        """A locking read that runs for each row of a write's input. Sets `may_refuse` if it can meet a changed row."""
+        """A locking read that runs for each row of a write's input. Sets `may_refuse` if it can return a row twice."""
         queues = self.pick("0, 1", "1, 0, 2", "0, 0", "1, 0, 1")
         outer = f"unnest(ARRAY[{queues}]) o (q)"
         lock = self.pick("UPDATE", "SHARE", "UPDATE SKIP LOCKED")
         one = f"SELECT k FROM jobs WHERE queue = q ORDER BY k FOR {lock} LIMIT 1"
         some = f"SELECT k FROM jobs WHERE queue = q ORDER BY {self.pick('k', '-k')} FOR {lock} LIMIT {self.pick(1, 2)}"
         rows = self.pick(f"SELECT k FROM {outer}, LATERAL ({some}) l", f"SELECT k FROM {outer} LEFT JOIN LATERAL ({some}) l ON true",
-                         f"SELECT ({one}) k FROM {outer} OFFSET 0",
+                         f"SELECT ({one}) k FROM {outer} OFFSET 0", f"SELECT k FROM {outer}, unnest(ARRAY({some})) l (k)",
                          f"SELECT k FROM {outer}, LATERAL (WITH c AS MATERIALIZED ({some}) TABLE c) l")
         head, source = self.pick(("", f"({rows}) x"), (f"WITH x AS MATERIALIZED ({rows})", "x"))
-        other, has_repeats = self.pick("", "", " + 1"), queues in ("0, 0", "1, 0, 1")
-        cond, upsert = f"j.k = x.k{other}", "ON CONFLICT (k) DO UPDATE SET v = 1"
+        has_repeats = queues in ("0, 0", "1, 0, 1")
+        cond, upsert = self.pick("j.k = x.k", "j.k = x.k", "j.k::text = x.k::text"), "ON CONFLICT (k) DO UPDATE SET v = 1"
         write, self.may_refuse = self.pick(
-            *((f"{head} {w}", other != "" or has_repeats) for w in (
+            *((f"{head} {w}", has_repeats) for w in (
                 f"UPDATE jobs j SET v = 1 FROM {source} WHERE {cond}", f"DELETE FROM jobs j USING {source} WHERE {cond}",
                 f"MERGE INTO jobs j USING {source} ON {cond} WHEN MATCHED THEN UPDATE SET v = 1")),
             (f"{head} INSERT INTO jobs SELECT k FROM {source} WHERE k > 0 {upsert}", False),
             (f"{head} INSERT INTO jobs SELECT k FROM {source} JOIN jobs j USING (k) {upsert}", has_repeats),
             (f"INSERT INTO jobs SELECT q + 1 FROM unnest(ARRAY[0, 1, 2]) o (q) LEFT JOIN (VALUES (0)) z (n) ON n = q "
-             f"JOIN (VALUES (1)) y ON (SELECT v FROM jobs WHERE k = q + {self.pick(0, 4)} FOR {lock}) IS NULL {upsert}", True))
+             f"JOIN (VALUES (1)) y ON (SELECT v FROM jobs WHERE k = q + 4 FOR {lock}) IS NULL {upsert}", False))
         return f"TRUNCATE jobs; INSERT INTO jobs SELECT g, g % 2, 0 FROM generate_series(1, 8) g; {write}; TABLE jobs ORDER BY k"
 
     def statement(self):

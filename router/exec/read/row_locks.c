@@ -412,8 +412,6 @@ struct watcher {
     struct run *r;
     const struct lock_watch *watch;
     const struct row_lock *lock;
-    int nties;
-    int *ties; /* their columns */
 };
 
 static struct status *watcher_run(struct fiber *f, struct op_base *base, struct batch **out)
@@ -427,8 +425,7 @@ static struct status *watcher_run(struct fiber *f, struct op_base *base, struct 
             struct stored_table t = stored_table_of(k.l, stored_in(&k, row));
             struct key_span point;
             TRY(point_of(&k, t, row, ARENA_ARRAY(a, struct datum, t.desc->n_columns), &point));
-            uint64_t ties = row_hash_batch(*out, row, o->ties, o->nties);
-            TRY(parts_note_read(o->r, o->watch, ties, point.start));
+            TRY(parts_note_read(o->r, o->watch, point.start));
         }
     }
     return NULL;
@@ -472,11 +469,6 @@ struct op *op_watched(struct run *r, struct arena *a, const struct pnode *n, str
         o->r = r;
         o->watch = w;
         o->lock = l;
-        o->ties = ARENA_ARRAY(a, int, w->nties + 1);
-        for (int i = 0; i < w->nties; i++) {
-            o->ties[o->nties] = layout_find(n->ncols, n->vars, w->ties[i]);
-            o->nties += o->ties[o->nties] >= 0; /* A partition stores no tableoid. */
-        }
         in = &o->base.op;
     }
     return in;

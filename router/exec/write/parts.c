@@ -22,7 +22,6 @@
 #include "exec/read/singly.h"
 #include "exec/trigger/triggers.h"
 #include "plan/effects.h"
-#include "plan/subselects/watched_locks.h"
 #include "row_trail.h"
 #include "write_scope.h"
 
@@ -44,7 +43,7 @@ struct sending {
     enum write_phase from, to;
 };
 
-enum key_note { KEY_CHANGED = 1, KEY_READ_LATE = 2 };
+enum key_note { KEY_CHANGED = 1, KEY_READ_TWICE = 2 };
 
 struct parts {
     int n;
@@ -54,7 +53,7 @@ struct parts {
     struct sending *sendings; /* in their order; at most three for a part */
     struct changed changed;
     struct key_set old_keys; /* with enum key_note; only for late or watched locks */
-    struct key_set ties;     /* parts_note_read() */
+    struct key_set reads;    /* parts_note_read() */
 };
 
 /* ---- setting up ---- */
@@ -159,7 +158,7 @@ static struct parts *parts_create(struct run *r)
     }
     if (plan->q->has_late_locks || (plan->effects != NULL && plan->effects->watches != NULL)) {
         key_set_init(&ps->old_keys, r->arena);
-        key_set_init(&ps->ties, r->arena);
+        key_set_init(&ps->reads, r->arena);
     }
     share_changed(ps, r->arena);
     share_pending(ps, r->arena);
@@ -174,25 +173,25 @@ static struct status *note_key(struct parts *ps, struct slice key, enum key_note
     TRY(arena_reserve(ps->old_keys.a, key.len));
     key_set_add(&ps->old_keys, key, &notes);
     *notes |= (int)note;
-    if (*notes != (KEY_CHANGED | KEY_READ_LATE)) {
+    if (*notes != (KEY_CHANGED | KEY_READ_TWICE)) {
         return NULL;
     }
     return status_hint(
         status_sql(INVALID, "0A000",
                    "a correlated subquery cannot lock a row that its statement may already have "
                    "changed"),
-        "Let the subquery return each row only once, and join it to the target table by the "
-        "primary key. Or lock the rows in an earlier statement.");
+        "Let the subquery return each row only once, or lock the rows in an earlier statement.");
 }
 
-struct status *parts_note_read(struct run *r, const struct lock_watch *w, uint64_t ties,
-                               struct slice key)
+struct status *parts_note_read(struct run *r, const struct lock_watch *w, struct slice key)
 {
-    const uint64_t entry[] = {(uintptr_t)w, ties};
-    TRY(arena_reserve(r->parts->ties.a, sizeof(entry)));
-    bool is_first =
-        w->nties > 0 && key_set_add(&r->parts->ties, slice_make(entry, sizeof(entry)), NULL);
-    return is_first ? NULL : note_key(r->parts, key, KEY_READ_LATE);
+    SCOPED_BUF(entry);
+    uintptr_t read = (uintptr_t)w;
+    buf_put(&entry, &read, sizeof(read));
+    buf_put(&entry, key.data, key.len);
+    TRY(arena_reserve(r->parts->reads.a, entry.len));
+    bool is_first = key_set_add(&r->parts->reads, buf_slice(&entry), NULL);
+    return is_first ? NULL : note_key(r->parts, key, KEY_READ_TWICE);
 }
 
 struct status *parts_note_change(struct run *r, struct stored_row old)

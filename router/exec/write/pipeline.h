@@ -99,10 +99,10 @@ struct status *returning_rows(struct run *r, const struct plan_write *pw, const 
  * or deleted so far. */
 struct status *parts_note_change(struct run *r, struct stored_row old) STATUS_MUST_CHECK;
 bool parts_have_changed(const struct run *r, struct slice key);
-/* A watched read (plan/subselects/watched_locks.h) has returned the row, whose ties have this hash.
- * This or parts_note_change() fails if the read may have had to omit the row. */
+/* A watched read (plan/subselects/watched_locks.h) has returned the row. This or
+ * parts_note_change() fails if the row is both returned twice and changed. */
 struct lock_watch;
-struct status *parts_note_read(struct run *r, const struct lock_watch *w, uint64_t ties,
+struct status *parts_note_read(struct run *r, const struct lock_watch *w,
                                struct slice key) STATUS_MUST_CHECK;
 /* Computes the first row of a writing WITH query, unless it has begun. */
 struct status *parts_begin(struct run *r, const struct cte *c) STATUS_MUST_CHECK;

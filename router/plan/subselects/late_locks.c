@@ -23,6 +23,7 @@ struct walk {
     bool is_read_whole;   /* by a write, before that changes a row */
     bool is_for_next_row; /* Only what a write computes again for each row is visited. */
     bool is_in_join;      /* in a condition, which a join tests for many rows at once */
+    bool is_in_exists;    /* that uses the target, so that PostgreSQL may join the two */
     bool is_refused;
 };
 
@@ -34,7 +35,9 @@ static void mark_tables(struct walk *w, struct rel *r)
         bool is_read = r->kind == REL_TABLE && r->lock != LOCK_NONE &&
                        (w->write == NULL || r->col_vars != w->write->old_vars);
         if (is_read && w->is_watched && is_kin(r->table, w->write->table)) {
-            w->watches = lock_watch_add(w->watches, w->q, w->write, r);
+            struct lock_watch *watch = ARENA_NEW(w->q->arena, struct lock_watch);
+            *watch = (struct lock_watch){w->watches, r->table, r->col_vars};
+            w->watches = watch;
         }
         is_read &= !w->is_watched;
         for (int i = 0; is_read && i < w->nbegun; i++) {
@@ -61,7 +64,14 @@ static void visit_expr(void *walk, const struct expr *e)
     }
     if (e != NULL && e->kind == EXPR_SUBPLAN) {
         const struct subplan *sp = w->q->subplans[e->index];
+        bool is_watched = w->is_watched, is_in_exists = w->is_in_exists;
+        bool uses_target = w->is_for_next_row && w->write->tag != PLAN_INSERT &&
+                           expr_uses(e, (int)w->write->table->n_columns, w->write->old_vars);
+        w->is_watched |= is_in_exists && !uses_target; /* It may be a key of that join. */
+        w->is_in_exists = uses_target && sp->kind == SUBPLAN_EXISTS;
         visit(w, !w->is_for_next_row || sp->nouter > 0 ? sp->rel : NULL);
+        w->is_watched = is_watched;
+        w->is_in_exists = is_in_exists;
     }
 }
 
@@ -156,6 +166,51 @@ static void visit_repeated(struct walk *w, const struct rel *r)
     w->is_watched = is_watched;
 }
 
+static bool uses_only(const struct expr *e, const struct rel *side, const struct rel *other)
+{
+    return uses_rel(e, side) && !uses_rel(e, other);
+}
+
+/* Whether an index on the left side of the join could serve the condition. */
+static bool is_index_cond(const struct rel *join, const struct expr *e)
+{
+    if (e->kind == EXPR_AND || e->kind == EXPR_OR) {
+        int n = 0;
+        for (int i = 0; i < e->nargs; i++) {
+            n += is_index_cond(join, e->args[i]);
+        }
+        return e->kind == EXPR_AND ? n > 0 : n == e->nargs;
+    }
+    bool is_operator = e->kind == EXPR_CALL && e->nargs == 2 && e->func->op != NULL;
+    if (is_operator && !expr_is_op(e, "<>")) {
+        return uses_only(e->args[0], join->left, join->right) ||
+               uses_only(e->args[1], join->left, join->right);
+    }
+    return (e->kind == EXPR_IN || e->kind == EXPR_ANY_ARRAY) && !e->negate &&
+           uses_only(e->args[0], join->left, join->right);
+}
+
+/* Makes the operands of an index condition that lock rows columns of the right side. */
+static void compute_keys(struct query *q, struct rel *join, struct expr *cond)
+{
+    if (!is_index_cond(join, cond)) {
+        return;
+    }
+    for (int i = 0; i < cond->nargs; i++) {
+        struct expr *e = cond->args[i];
+        if (cond->kind == EXPR_AND || cond->kind == EXPR_OR) {
+            compute_keys(q, join, e);
+        } else if (uses_only(e, join->right, join->left) && expr_locks_rows(q, e) &&
+                   !expr_is_volatile(e)) {
+            join->right = rel_widen(q, join->right, 1);
+            cond->args[i] = query_column(q, rel_add_column(q, join->right, "?column?", e));
+            const struct rel *wider = rel_join(q, join->join, join->left, join->right);
+            join->nvars = wider->nvars;
+            join->vars = wider->vars;
+        }
+    }
+}
+
 /* In `UPDATE t FROM f WHERE t.id = (SELECT ... f.x ... FOR UPDATE)`, the sub-select is a key of the join
  * in PostgreSQL. So it becomes a column of f. Run for each pair, it would claim one row after the other. */
 static void compute_join_keys(struct query *q, const struct dml *d)
@@ -164,21 +219,11 @@ static void compute_join_keys(struct query *q, const struct dml *d)
     if (filter == NULL || filter->kind != REL_FILTER || filter->left->kind != REL_JOIN) {
         return;
     }
-    struct rel *join = filter->left;
     for (int i = 0; i < filter->nconds; i++) {
-        for (int k = 0; k < 2 && expr_is_op(filter->conds[i], "="); k++) {
-            struct expr **args = filter->conds[i]->args;
-            if (uses_rel(args[k], join->right) && !uses_rel(args[k], join->left) &&
-                uses_rel(args[1 - k], join->left) && !uses_rel(args[1 - k], join->right) &&
-                expr_locks_rows(q, args[k]) && !expr_has_effects(q, args[k])) {
-                join->right = rel_widen(q, join->right, 1);
-                args[k] = query_column(q, rel_add_column(q, join->right, "?column?", args[k]));
-                const struct rel *wider = rel_join(q, join->join, join->left, join->right);
-                filter->nvars = join->nvars = wider->nvars;
-                filter->vars = join->vars = wider->vars;
-            }
-        }
+        compute_keys(q, filter->left, filter->conds[i]);
     }
+    filter->nvars = filter->left->nvars;
+    filter->vars = filter->left->vars;
 }
 
 /* c is NULL for the statement's own write. */

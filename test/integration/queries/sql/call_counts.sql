@@ -206,9 +206,22 @@ UPDATE errand_log SET n = 1 FROM generate_series(0, 1) g, LATERAL (SELECT id FRO
 -- Two claims for one tenant get two jobs, or are refused.
 DO $$ BEGIN UPDATE errand SET n = 4 FROM (VALUES (0), (0)) v (g), LATERAL (SELECT id FROM errand WHERE tenant = g ORDER BY id FOR UPDATE SKIP LOCKED LIMIT 1) x WHERE errand.id = x.id; ASSERT (SELECT count(*) FROM errand WHERE n = 4) = 2; EXCEPTION WHEN feature_not_supported THEN NULL; END $$
 -- So it is below the join of an upsert.
-UPDATE acct SET v = 1; DO $$ BEGIN INSERT INTO acct SELECT g FROM generate_series(1, 2) g, LATERAL (SELECT FROM acct WHERE id = 3 - g FOR UPDATE) l, errand WHERE errand.id = g ON CONFLICT (id) DO UPDATE SET v = 0; ASSERT (SELECT count(*) FROM acct WHERE v = 0) = 1; EXCEPTION WHEN feature_not_supported THEN NULL; END $$
+UPDATE acct SET v = 1; DO $$ BEGIN INSERT INTO acct SELECT g FROM generate_series(1, 2) g, LATERAL (SELECT FROM acct WHERE id = least(g, 1) FOR UPDATE) l, errand WHERE errand.id = g ON CONFLICT (id) DO UPDATE SET v = 0; ASSERT (SELECT count(*) FROM acct WHERE v = 0) = 1; EXCEPTION WHEN feature_not_supported THEN NULL; END $$
 UPDATE errand SET n = 5 FROM generate_series(0, 1) g, LATERAL (SELECT array_agg(id) ids FROM (SELECT id FROM errand WHERE tenant = g ORDER BY id FOR UPDATE LIMIT 2) s) x WHERE id = ANY (ids) RETURNING id
 UPDATE errand j SET n = 6 FROM generate_series(0, 1) g WHERE tenant = g AND EXISTS (SELECT FROM errand WHERE id = j.id FOR UPDATE SKIP LOCKED) RETURNING id
 -- A sub-select that is the key of the join claims one job for each tenant.
 CREATE TABLE tenant (t int PRIMARY KEY); INSERT INTO tenant VALUES (0), (1)
 UPDATE errand SET n = 7 FROM tenant WHERE id = (SELECT id FROM errand WHERE tenant = t ORDER BY id FOR UPDATE SKIP LOCKED LIMIT 1); SELECT id FROM errand WHERE n = 7 ORDER BY id
+-- So does any other operand that an index can look up. The table is large enough for PostgreSQL to use one.
+INSERT INTO errand SELECT g, g, 2, 0 FROM generate_series(13, 400) g; ANALYZE errand, tenant
+UPDATE errand SET n = 0; UPDATE errand j SET n = 1 FROM tenant WHERE j.id = ANY (ARRAY(SELECT id FROM errand WHERE tenant = t AND n = 0 ORDER BY id FOR UPDATE SKIP LOCKED LIMIT 2)); SELECT id FROM errand WHERE n = 1 ORDER BY id
+UPDATE errand SET n = 0; UPDATE errand j SET n = 1 FROM tenant WHERE j.id IN ((SELECT id FROM errand WHERE tenant = t AND n = 0 ORDER BY id FOR UPDATE SKIP LOCKED LIMIT 1), (SELECT id FROM errand WHERE tenant = t AND n = 0 AND id > 6 ORDER BY id FOR UPDATE SKIP LOCKED LIMIT 1)); SELECT id FROM errand WHERE n = 1 ORDER BY id
+UPDATE errand SET n = 0; UPDATE errand j SET n = 1 FROM tenant WHERE j.id = (SELECT id FROM errand WHERE tenant = t AND n = 0 AND random() < 2 ORDER BY id FOR UPDATE SKIP LOCKED LIMIT 1); SELECT id FROM errand WHERE n = 1 ORDER BY id
+UPDATE errand SET n = 0; DELETE FROM errand j USING tenant WHERE j.id = ANY (ARRAY(SELECT id FROM errand WHERE tenant = t AND n = 0 ORDER BY id FOR UPDATE SKIP LOCKED LIMIT 1)); SELECT id FROM errand WHERE id < 13 ORDER BY id
+-- A read that returns each row once is not refused, however its rows reach the target.
+UPDATE errand SET n = 0; UPDATE errand j SET n = 1 FROM tenant, unnest(ARRAY(SELECT id FROM errand WHERE tenant = t AND n = 0 ORDER BY id FOR UPDATE SKIP LOCKED LIMIT 2)) x WHERE j.id = x; SELECT id FROM errand WHERE n = 1 ORDER BY id
+UPDATE errand SET n = 0; UPDATE errand j SET n = 1 FROM tenant, LATERAL (SELECT min(id)::text FROM (SELECT id FROM errand WHERE tenant = t AND n = 0 ORDER BY id FOR UPDATE SKIP LOCKED LIMIT 2) s) x WHERE j.id::text IS NOT DISTINCT FROM x.min; SELECT id FROM errand WHERE n = 1 ORDER BY id
+UPDATE errand SET n = 0; UPDATE errand j SET n = 1 FROM tenant, LATERAL (SELECT * FROM (SELECT id FROM errand WHERE tenant = t AND n = 0 ORDER BY id FOR UPDATE SKIP LOCKED LIMIT 1) a UNION ALL SELECT * FROM (SELECT id FROM errand WHERE tenant = t AND n = 0 AND id > 6 ORDER BY id FOR UPDATE SKIP LOCKED LIMIT 1) b) x WHERE j.id = x.id; SELECT id FROM errand WHERE n = 1 ORDER BY id
+UPDATE errand SET n = 0; WITH RECURSIVE c (k) AS (SELECT 0 UNION SELECT (SELECT id FROM errand WHERE id > k ORDER BY id FOR UPDATE LIMIT 1) FROM c WHERE k < 6) UPDATE errand SET n = 1 FROM c WHERE id = k; SELECT id FROM errand WHERE n = 1 ORDER BY id
+-- A key of a join with EXISTS claims one job for each tenant, or is refused.
+UPDATE errand SET n = 0; DO $$ BEGIN UPDATE errand j SET n = 1 WHERE EXISTS (SELECT FROM tenant WHERE j.id = (SELECT id FROM errand WHERE tenant = t ORDER BY id FOR UPDATE SKIP LOCKED LIMIT 1)); ASSERT (SELECT count(*) FROM errand WHERE n = 1) = 2; EXCEPTION WHEN feature_not_supported THEN NULL; END $$
