@@ -184,6 +184,9 @@ static const char *remedy(struct checker *c, const struct finding *found)
     case PROBLEM_CHECK:
         return "Correct or delete the row, or drop the constraint.";
     case PROBLEM_GENERATED:
+        if (t->schema_id == c->x->env.temp_schema) {
+            return "Compute it again with ALTER COLUMN ... SET EXPRESSION.";
+        }
         return arena_printf(a, "Compute it again: UPDATE %s SET %s = DEFAULT for this row.",
                             check_table_name(c, t), quote_name(a, found->object));
     case PROBLEM_PARTITION:

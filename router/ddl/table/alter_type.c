@@ -12,6 +12,7 @@
 #include "ddl/type/row_type.h"
 #include "ddl/type/type.h"
 
+#include "analyze/rules/stale.h"
 #include "analyze/execute_right.h"
 #include "analyze/expr/user_operators.h"
 #include "analyze/refused.h"
@@ -198,6 +199,9 @@ static struct status *retype_column(struct ddl *d, struct retyping *r,
     /* The stored value of a virtual column may have lost what the new type keeps. */
     bool is_computed =
         col->is_declared_virtual && (was->type != col->type || was->typmod != col->typmod);
+    for (uint32_t i = 0; def->raw_default != NULL && i < r->first->n_columns; i++) {
+        TRY(rules_admit_read(d->f, &d->x->env, r->first, i)); /* USING may read any column. */
+    }
     TRY(is_computed ? NULL : new_value_expr(d, r->first, was, col, def->raw_default, &value));
     TRY(retype_default(d, r->old, r->t, col->ordinal));
     TRY(is_computed ? column_generated_expr(d, r->t, col, &value) : NULL);

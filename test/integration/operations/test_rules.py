@@ -147,6 +147,7 @@ def rows_in_the_way():
         query(db, "REINDEX TABLE own; DELETE FROM own")
         for sql in (own_day, "TABLE own_days", "SELECT o FROM own_days o", "SELECT id FROM own_days ORDER BY day",
                     "SELECT max(day) FROM own_days", "SELECT 1 FROM shifts JOIN own_days USING (day)", "DELETE FROM own_days RETURNING day",
+                    "ALTER TABLE own_days ALTER id TYPE text USING day::text",
                     "INSERT INTO own_days VALUES (1) ON CONFLICT (id) DO UPDATE SET at = own_days.day"):
             same((sql, error_of(db, sql)), (sql, "55000"))
         same(query(db, "SELECT id FROM own_days"), [(1,)])
@@ -155,6 +156,9 @@ def rows_in_the_way():
         await_blocked(c, *(f'column "{name}" of table "nested" in database "sherd" cannot' for name in ("one", "many", "deep")))
         same([(name, key) for name, _, key in findings(db, "nested")],
              [("deep", "id = 3"), ("deep", "id = 4"), ("many", "id = 2"), ("one", "id = 1")])
+        query(db, "CREATE TABLE archive (LIKE nested); INSERT INTO archive SELECT * FROM nested WHERE id = 5")
+        for row in range(1, 5):
+            same((row, error_of(db, f"INSERT INTO archive SELECT * FROM nested WHERE id = {row}")), (row, "23514"))
         await_blocked(c, 'index "one_a_day"', 'index "apart"', 'index "shifts_day_key"', 'constraint "in_time"',
                       'the partition key of table "events"', "sherd_check('public.bookings')")
         expect("2020" not in c.sherd("status")[1], "the status shows values")
