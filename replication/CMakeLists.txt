@@ -13,7 +13,7 @@ sherd_library(replication
     install_send.c
     intake.c
     io.c
-    lease.c promises.c
+    commit_hint.c lease.c promises.c
     log_store.c
     log_store_load.c
     membership.c

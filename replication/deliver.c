@@ -186,6 +186,20 @@ void deliver_heartbeat(struct group *g, uint64_t from_node, uint64_t from, uint6
     group_after(g);
 }
 
+void deliver_commit(struct group *g, uint64_t index)
+{
+    uint64_t leader = g->raft.follower_state.current_leader.id, node_id = group_node_of(g, leader);
+    if (node_id == 0) {
+        return;
+    }
+    struct raft_message rm = {.type = RAFT_IO_APPEND_ENTRIES};
+    rm.append_entries.term = rm.append_entries.prev_log_term = g->raft.current_term;
+    rm.append_entries.prev_log_index = rm.append_entries.leader_commit = index;
+    g->call = (struct group_call){.is_delivery = true, .swallow = true, .clamp = index};
+    recv_message(g, node_id, leader, &rm);
+    group_after(g);
+}
+
 /* ---- results of AppendEntries ---- */
 
 void deliver_append_result_now(struct group *g, uint64_t node_id, uint64_t from,

@@ -348,6 +348,7 @@ void group_after(struct group *g)
     group_report_role(g);
     report_configuration(g);
     readers_check(g);
+    commit_hint_consider(g);
 }
 
 struct follower *group_follower(struct group *g, uint64_t replica_id)

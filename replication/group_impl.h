@@ -260,6 +260,9 @@ struct group {
     uint64_t ping_sequence;
     bool ping_wanted;
     struct list readers; /* struct read_wait */
+    struct {
+        uint64_t term, index;
+    } hinted; /* commit_hint.c */
 
     /* proposals */
     struct list dirty_link; /* host->dirty: has new proposals or a ping to send */
@@ -512,8 +515,14 @@ void deliver_append_result_now(struct group *g, uint64_t node_id, uint64_t from,
 /* An empty AppendEntries: how an offered snapshot reaches the library (rule 19). */
 void deliver_heartbeat(struct group *g, uint64_t from_node, uint64_t from, uint64_t term,
                        uint64_t prev_index, uint64_t prev_term, uint64_t stamp_ns, bool swallow);
+/* An empty AppendEntries of the present leader that commits an entry of its term. Nobody gets the result. */
+void deliver_commit(struct group *g, uint64_t index);
 void group_tick(struct group *g);
 void group_tick_early(struct group *g);
+
+/* ---- commit_hint.c ---- */
+void commit_hint_consider(struct group *g);
+void commit_hint_flush(struct group *g);
 
 /* ---- propose.c ---- */
 void propose_flush(struct group *g);

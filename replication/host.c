@@ -381,6 +381,7 @@ static void host_flush(struct task *t)
         g->is_dirty = false;
         propose_flush(g);
         ping_flush(g);
+        commit_hint_flush(g);
         install_run_gets(g);
         checkpoint_nudge(g);
     }

@@ -363,6 +363,7 @@
     X(may_exist, KEPT, CARRIED, NEVER, "") \
     X(may_hold, KEPT, CARRIED, NEVER, "") \
     X(reads_are_locked, KEPT, CARRIED, NEVER, "") \
+    X(has_unheard_holders, UNSEEN, CARRIED, NEVER, "") \
     X(is_being_contacted, SCOPED, OWN, NEVER, "") \
     X(has_overlapped, UNSEEN, OWN, NEVER, "") \
     X(calls_under_way, SCOPED, OWN, NEVER, "") \

@@ -292,7 +292,7 @@ void router_destroy(struct fiber *f, struct router *r)
     pl_programs_destroy(r->programs);
     shard_terms_free(r);
     routes_free(r);
-    mem_free(r->lease_refusals);
+    mem_free(r->lease_slots);
     catalog_cache_destroy(r->catalog);
     router_shared_unref(r->shared);
     mem_free(r);

@@ -54,7 +54,7 @@ struct router {
     struct audit *audit;              /* or NULL */
     struct shard_term *terms;         /* shard_call.c: the last term heard of each shard's leader */
     struct sequence_block *sequences; /* session/functions/sequence_blocks.h */
-    struct lease_refusal *lease_refusals; /* txn/leased.c; NULL until it is needed */
+    struct lease_slot *lease_slots; /* txn/leased.c; NULL until it is needed */
     struct forward_routes *routes;    /* session/forward/routes.h; likewise */
     struct list guests;               /* session/forward/guest.h */
     struct archiver *archiver;

@@ -237,6 +237,7 @@ void replica_end_part(struct replica *r)
     if (p != NULL) {
         r->part = NULL;
         part_end(p);
+        leases_end_term(r);
         part_unref(p);
     }
 }
@@ -272,6 +273,9 @@ static void fsm_role_changed(struct group_fsm *fsm, enum group_role role, uint64
     }
     if (st != NULL) {
         fatal("shard %llu cannot be led: %s", (unsigned long long)r->shard_id, st->message);
+    }
+    if (r->part->prepared_count > 0) { /* Reads under a lease may have packed undecided versions. */
+        segment_map_clear(&r->state->segments);
     }
     r->part->kept.previous_term = group_previous_term(r->group);
     LOGI("shard", "this node is the leader of shard %llu in term %llu, %u prepared",
@@ -417,7 +421,7 @@ static struct status *open_locked(struct fiber *f, struct shard_server *s, uint6
                                .pace = env_pace,
                                .check_space = env_check_space,
                                .tidy = env_tidy,
-                               .before_write = leases_before_write,
+                               .holders = &leases_holders,
                                .ctx = r,
                                .undo_queue = &s->undo_queue,
                                .piece_bytes = s->o.piece_bytes,

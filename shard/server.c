@@ -221,6 +221,10 @@ static void make_metrics(struct shard_server *s)
                                        "Reads that a follower has served under a read lease");
     s->m_lease_revocations = metric_counter("sherd_shard_lease_revocations_total", NULL,
                                             "Times that a leader had to revoke read leases");
+    s->m_lease_batches = metric_counter("sherd_shard_lease_batches_total", NULL,
+                                        "Calls in which a leader has updated the holder of a read lease");
+    s->m_late_holders = metric_counter("sherd_shard_lease_late_holders_total", NULL,
+                                       "Times that the holder of a read lease has answered late or not at all");
     s->m_layer_reads = metric_counter("sherd_shard_layer_reads_total", NULL,
                                       "Requests in which a branch has read rows of its ancestors");
     s->m_closes = metric_counter("sherd_shard_closes_total", NULL,

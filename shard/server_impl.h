@@ -46,16 +46,22 @@ struct closed { /* what the leader has promised for reads here: follower.c */
 
 struct lease_grants { /* read/lease_grants.c */
     struct watched_table *tables;
+    struct lease_feeds *feeds;   /* NULL until a follower asks */
     uint64_t written_ns;         /* of any table */
     uint64_t forgotten_until_ns; /* leases whose holders are not known may run until then */
     struct cond revoked;
 };
 
-struct held_leases { /* read/lease_reads.c */
-    uint64_t paused_until_ns;
+struct held_leases { /* read/lease_asks.c and read/lease_reads.c */
     struct held_table *tables;
     size_t count;
-    uint64_t revocations, reads, interval_ns;
+    uint64_t feed, batch;                /* the last one that has come */
+    struct invalidations *invalidations; /* NULL without a feed */
+    struct {
+        uint64_t feed, asked_ns, until_ns;
+    } lease;
+    uint64_t reads, interval_ns, paused_until_ns;
+    uint32_t leader_cpu_us;
     bool is_renewing;
 };
 
@@ -168,6 +174,7 @@ struct shard_server {
     struct part_gauges gauges;
     struct metric *m_replicas, *m_follower_reads, *m_closes, *m_checksums, *m_local_moves;
     struct metric *m_leased_reads, *m_lease_revocations, *m_layer_reads, *m_patched_bytes;
+    struct metric *m_lease_batches, *m_late_holders;
     struct cpu_rate cpu; /* of the loop */
     struct {
         uint64_t deletions; /* store_deletions() at the last one */

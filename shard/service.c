@@ -393,6 +393,15 @@ static struct status *on_close(struct fiber *f, struct rpc_context *ctx, const v
     return leave(&at, follower_close(f, at.replica, at.part, q, r));
 }
 
+/* Without the workspace, the commit will be answered with Never. */
+static struct status *settle_holders(struct fiber *f, struct part *p, struct txn_id id)
+{
+    struct work *w = part_find_by_id(p, id);
+    struct status *st = w != NULL ? part_await_holders(f, work_ref(w)) : NULL;
+    work_unref(w);
+    return st;
+}
+
 static struct status *on_lease(struct fiber *f, struct rpc_context *ctx, const void *request,
                                void **out_reply, void *handler_ctx)
 {
@@ -404,15 +413,26 @@ static struct status *on_lease(struct fiber *f, struct rpc_context *ctx, const v
         TRY(enter(f, handler_ctx, q->shard_id, ROWS, &at));
         return leave(&at, leases_grant(f, at.replica, at.part, ctx, q, r));
     }
+    if (q->step == SHERD__V1__LEASE_STEP__LEASE_SETTLE) {
+        struct at at;
+        TRY(enter(f, handler_ctx, q->shard_id, OUTCOMES, &at));
+        return leave(&at, settle_holders(f, at.part, txn_id_from(q->txn)));
+    }
     struct replica *here = server_replica(handler_ctx, q->shard_id);
     if (here == NULL) { /* It may be on another loop, so this proves nothing. */
         return rpc_not_leader(0);
     }
-    if (q->step == SHERD__V1__LEASE_STEP__LEASE_CHECK) {
+    switch (q->step) {
+    case SHERD__V1__LEASE_STEP__LEASE_CHECK:
         return leases_check(here, q);
+    case SHERD__V1__LEASE_STEP__LEASE_PROBE:
+        return leases_probe(here, q);
+    case SHERD__V1__LEASE_STEP__LEASE_UPDATE:
+        leases_take_updates(here, q, r);
+        return NULL;
+    default:
+        return status_new(INVALID, "unknown step %d in a request about read leases", (int)q->step);
     }
-    leases_give_up(here, q);
-    return NULL;
 }
 
 static struct status *on_changes(struct fiber *f, struct rpc_context *ctx, const void *request,

@@ -4,7 +4,10 @@
 #include "base/check.h"
 #include "base/failpoint.h"
 #include "base/mem.h"
+#include "base/scoped.h"
 #include "wide_commit.h"
+
+#include "sherd/v1/lease.pb-c.h"
 
 bool commit_is_target(const struct txn *t, const struct participant *p, enum target target)
 {
@@ -163,6 +166,21 @@ bool commit_is_led_here(const struct txn *t, const struct participant *p)
     return s != NULL && s->leader_hint == t->router->node_id;
 }
 
+/* Frees the calls. */
+static struct status *first_failure(struct broadcast *all, int count)
+{
+    struct status *first = NULL;
+    for (int i = 0; i < count; i++) {
+        if (all[i].st != NULL && first == NULL) {
+            first = all[i].st;
+        } else {
+            status_free(all[i].st);
+        }
+    }
+    mem_free(all);
+    return first;
+}
+
 struct status *commit_broadcast(struct fiber *f, struct txn *t, enum target target,
                                 enum rpc_method m, uint32_t attempt, uint64_t commit, bool abort,
                                 struct participant_list *list)
@@ -201,14 +219,45 @@ struct status *commit_broadcast(struct fiber *f, struct txn *t, enum target targ
     if (n > 1) {
         fan_wait(f, &fan);
     }
-    struct status *first = NULL;
-    for (int i = 0; i < n; i++) {
-        if (all[i].st != NULL && first == NULL) {
-            first = all[i].st;
-        } else {
-            status_free(all[i].st);
+    return first_failure(all, n);
+}
+
+static void settle_fiber(struct fiber *f, void *arg)
+{
+    struct broadcast *b = arg;
+    SCOPED_ARENA(a);
+    struct txn_ref ref;
+    txn_fill_ref(b->t, b->p, &ref);
+    Sherd__V1__LeaseRequest q = SHERD__V1__LEASE_REQUEST__INIT;
+    q.shard_id = b->p->shard_id;
+    q.step = SHERD__V1__LEASE_STEP__LEASE_SETTLE;
+    q.txn = &ref.id;
+    void *reply = NULL;
+    b->t->stats.rpcs++;
+    b->st = shard_call(f, b->t->router, q.shard_id, RPC_SHARD_LEASE, &q, true, a, &reply, NULL);
+    if (status_is(b->st, STATUS_MOVED) || status_is(b->st, STATUS_UNKNOWN_OUTCOME)) {
+        status_free(b->st);
+        b->st =
+            status_hint(status_new(CONFLICT, "could not serialize access: shard %llu has changed",
+                                   (unsigned long long)q.shard_id),
+                        "The transaction might succeed if retried.");
+    }
+}
+
+struct status *commit_await_holders(struct fiber *f, struct txn *t)
+{
+    struct broadcast *all = NULL;
+    int count = 0;
+    struct fan fan;
+    fan_init(&fan);
+    for (struct participant *p = t->parts; p < t->parts + t->part_count; p++) {
+        if (p->has_unheard_holders && commit_is_target(t, p, TO_WRITERS)) {
+            p->has_unheard_holders = false;
+            all = all != NULL ? all : mem_zalloc(sizeof(*all) * (size_t)t->part_count);
+            all[count] = (struct broadcast){.t = t, .p = p};
+            fan_spawn(f, &fan, FIBER_STACK_SMALL, settle_fiber, &all[count++]);
         }
     }
-    mem_free(all);
-    return first;
+    fan_wait(f, &fan);
+    return first_failure(all, count);
 }

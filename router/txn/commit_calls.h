@@ -37,5 +37,8 @@ struct status *commit_send(struct fiber *f, struct broadcast *b) STATUS_MUST_CHE
 struct status *commit_broadcast(struct fiber *f, struct txn *t, enum target target,
                                 enum rpc_method m, uint32_t attempt, uint64_t commit, bool abort,
                                 struct participant_list *list) STATUS_MUST_CHECK;
+/* E2: before the coordinator draws a commit timestamp. After an error it must not go on, because the shard may yet
+ * take the request for answered. */
+struct status *commit_await_holders(struct fiber *f, struct txn *t) STATUS_MUST_CHECK;
 
 #endif

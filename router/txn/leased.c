@@ -14,22 +14,32 @@ enum {
     TABLES_MAX = 8,
     KEPT_BYTES_MAX = 256 << 10,    /* Beyond that, a transaction reads at the leaders. */
     DEFERRED_BYTES_MAX = 16 << 10, /* Each deferred read may cost a round trip later. */
-    REFUSAL_SLOTS = 256,
-    REFUSAL_MS = 100,  /* A table without a lease is tried once in this time, */
-    REFUSAL_READS = 4, /* and once in so many reads, which the replica counts on. */
+    SLOTS = 2048,
+    PROBE_MS = 100,  /* The replica is asked about tables without a lease once in this time, */
+    PROBE_READS = 4, /* and once in so many reads. */
 };
 
-struct lease_refusal {
-    uint64_t until_ns;
-    unsigned reads_left;
+/* What the router believes of the leases that one kind of read needs. Reads that share a slot lose only time. */
+struct lease_slot {
+    uint64_t probe_ns;
+    uint32_t reads; /* that have gone to the leader since the last probe */
+    bool is_leased;
+};
+
+struct lease_need {
+    uint32_t tables[TABLES_MAX];
+    size_t table_count;
+    bool needs_quiet, is_reference;
+    struct lease_slot *slot;
 };
 
 struct leased_read {
     struct leased_read *next; /* an earlier one */
     uint64_t shard_id, ts, command;
     uint32_t tables[TABLES_MAX];
-    size_t table_count; /* 0 for a deferred read */
+    size_t table_count; /* 0 if the leader has served it */
     bool would_reserve;
+    bool is_deferred; /* It is reported before the transaction gives up its replay. */
     /* How far the page went: to `end_key` in `end_span` if it has an end, and else to the end of
      * the spans or to the row of a LIMIT. */
     bool has_end, is_reverse;
@@ -42,13 +52,16 @@ struct leased_read {
 
 /* ---- reading ---- */
 
-/* Tables that share a slot only try less often. */
-static struct lease_refusal *refusal_of(struct router *r, uint64_t shard_id, uint32_t table_id)
+static struct lease_slot *slot_of(struct router *r, uint64_t shard_id, const struct lease_need *n)
 {
-    if (r->lease_refusals == NULL) {
-        r->lease_refusals = mem_zalloc(REFUSAL_SLOTS * sizeof(*r->lease_refusals));
+    if (r->lease_slots == NULL) {
+        r->lease_slots = mem_zalloc(SLOTS * sizeof(*r->lease_slots));
     }
-    return &r->lease_refusals[(shard_id * 61 + table_id) % REFUSAL_SLOTS];
+    uint64_t hash = shard_id;
+    for (size_t i = 0; i < n->table_count; i++) {
+        hash = (hash * 61) + n->tables[i];
+    }
+    return &r->lease_slots[((hash * 2) + n->needs_quiet) % SLOTS];
 }
 
 static bool is_followed_here(const struct router *r, const struct shard_info *s)
@@ -93,34 +106,72 @@ static bool has_to_reserve_gap(const struct scan *sc, const Sherd__V1__ReadReply
            (reply->rows_scanned == 0 || rows_of(reply) == 0);
 }
 
-bool leased_may_read(const struct scan *sc, const struct scan_part *p, bool is_recorded)
+/* R7: a kept read is likely to cost nothing later, and a replay can make up for a report that fails. */
+static bool may_defer(const struct txn *t)
+{
+    return t->options.defers_reads && !t->cannot_rerun && !t->may_not_repeat &&
+           t->written_count == 0 && t->leased.bytes < DEFERRED_BYTES_MAX;
+}
+
+/* Returns REMOTE_NO_LEASE if a lease is all that the read needs, and then fills in *out. */
+static enum remote_reason find_need(const struct scan *sc, const struct shard_info *s,
+                                    bool is_recorded, struct lease_need *out)
 {
     struct txn *t = sc->t;
-    struct router *r = t->router;
-    if (!t->options.uses_leases || r->config->quorum_reads || t->options.as_of != 0 ||
-        sc->fr.lock != LOCK_NONE || sc->is_current || sc->is_unrecorded || sc->takes_snapshot ||
-        !is_followed_here(r, shard_map_by_id(r->meta, p->shard_id))) {
-        return false;
+    const struct participant *known = txn_part_find(t, s->shard_id);
+    if (sc->fr.lock != LOCK_NONE || sc->is_current || sc->is_unrecorded ||
+        (is_recorded && has_to_wait_at_leader(&sc->reserving))) {
+        return REMOTE_LOCKING;
     }
-    const struct participant *known = txn_part_find(t, p->shard_id);
     if (known != NULL &&
         (known->has_handle || known->may_exist || known->is_being_contacted || known->has_writes)) {
-        return false;
+        return REMOTE_OWN_WORK;
     }
-    if (is_recorded &&
-        (t->leased.bytes > KEPT_BYTES_MAX || has_to_wait_at_leader(&sc->reserving))) {
-        return false;
+    out->table_count = tables_of(&sc->fr, out->tables);
+    if (!t->options.uses_leases || t->router->config->quorum_reads || out->table_count == 0 ||
+        (is_recorded && (t->leased.bytes > KEPT_BYTES_MAX || sc->is_latest))) {
+        return REMOTE_OTHER;
     }
-    struct lease_refusal *refusal = refusal_of(r, p->shard_id, sc->fr.table_id);
-    if (refusal->reads_left > 0) {
-        refusal->reads_left--;
-        return false;
+    bool would_reserve = sc->reserving.mode == SHERD__V1__RESERVING__RESERVING_SHARED;
+    out->needs_quiet = is_recorded && (would_reserve || !may_defer(t));
+    out->is_reference = s->placement == SHERD__V1__PLACEMENT__PLACEMENT_REFERENCE;
+    out->slot = slot_of(t->router, s->shard_id, out);
+    return REMOTE_NO_LEASE;
+}
+
+/* Now and then tells the replica how many reads have gone to the leader, and learns whether it has the leases now. */
+static void probe(struct fiber *f, struct router *r, uint64_t shard_id, struct lease_need *n)
+{
+    struct lease_slot *slot = n->slot;
+    uint64_t now = loop_now_ns(r->loop);
+    if (++slot->reads < (n->is_reference ? 1 : PROBE_READS) || now < slot->probe_ns) {
+        return;
     }
-    return loop_now_ns(r->loop) >= refusal->until_ns;
+    SCOPED_ARENA(a);
+    Sherd__V1__LeaseRequest q = SHERD__V1__LEASE_REQUEST__INIT;
+    void *reply = NULL;
+    q.shard_id = shard_id;
+    q.step = SHERD__V1__LEASE_STEP__LEASE_PROBE;
+    q.tables = n->tables;
+    q.n_tables = n->table_count;
+    q.reads = slot->reads;
+    q.needs_quiet = n->needs_quiet;
+    q.is_reference = n->is_reference;
+    *slot = (struct lease_slot){.probe_ns = now + ms_to_ns(PROBE_MS)};
+    slot->is_leased =
+        !status_consume(rpc_call(f, r->rpc, r->node_id, RPC_SHARD_LEASE, &q, a, &reply));
+}
+
+bool leased_is_expected(const struct scan *sc, uint64_t shard_id, bool is_recorded)
+{
+    const struct shard_info *s = shard_map_by_id(sc->t->router->meta, shard_id);
+    struct lease_need need;
+    return is_followed_here(sc->t->router, s) &&
+           find_need(sc, s, is_recorded, &need) == REMOTE_NO_LEASE && need.slot->is_leased;
 }
 
 static void keep(struct txn *t, const struct scan *sc, Sherd__V1__ReadRequest *q,
-                 const Sherd__V1__ReadReply *page, const uint32_t *tables, size_t table_count)
+                 const Sherd__V1__ReadReply *page, const struct lease_need *need)
 {
     SCOPED_BUF(bytes);
     if (sc->reserving.mode == SHERD__V1__RESERVING__RESERVING_SHARED) {
@@ -136,7 +187,8 @@ static void keep(struct txn *t, const struct scan *sc, Sherd__V1__ReadRequest *q
                               .shard_id = q->shard_id,
                               .ts = q->ts,
                               .command = t->command,
-                              .table_count = table_count,
+                              .table_count = need->table_count,
+                              .is_deferred = !need->needs_quiet,
                               .would_reserve = q->reserve != SHERD__V1__RESERVING__RESERVING_NONE,
                               .has_end = page->more,
                               .is_reverse = sc->fr.is_reverse,
@@ -144,52 +196,77 @@ static void keep(struct txn *t, const struct scan *sc, Sherd__V1__ReadRequest *q
                               .end_key = slice_make(x->request + len, bytes.len - len),
                               .rows_max = is_limited ? (uint64_t)sc->rows_left : UINT64_MAX,
                               .len = len};
-    memcpy(x->tables, tables, table_count * sizeof(*tables));
+    memcpy(x->tables, need->tables, sizeof(x->tables));
     memcpy(x->request, bytes.data, bytes.len);
     t->leased.newest = x;
     t->leased.bytes += sizeof(*x) + x->len + x->end_key.len;
 }
 
 /* After any error the leader is asked, which gives that error again and records what has caused it. */
-Sherd__V1__ReadReply *leased_read(struct fiber *f, const struct scan *sc, struct scan_part *p,
-                                  Sherd__V1__ReadRequest *q, bool is_recorded)
+static Sherd__V1__ReadReply *read_here(struct fiber *f, struct scan *sc, struct scan_part *p,
+                                       struct lease_need *need, bool is_recorded,
+                                       enum remote_reason *out_why)
 {
-    struct txn *t = sc->t;
-    struct router *r = t->router;
-    const struct shard_info *s = shard_map_by_id(r->meta, p->shard_id);
-    uint32_t tables[TABLES_MAX];
-    size_t table_count = tables_of(&sc->fr, tables);
-    if (table_count == 0 || (is_recorded && q->ts == 0)) {
-        return NULL;
-    }
-    Sherd__V1__ReadRequest here = *q;
+    struct router *r = sc->t->router;
+    SCOPED_BUF(bytes);
+    Sherd__V1__ReadRequest q = SHERD__V1__READ_REQUEST__INIT;
+    scan_fill_read(sc, p, &bytes, &q);
+    Sherd__V1__ReadRequest here = q;
     Sherd__V1__ReadReply *reply = NULL;
     here.follower = true;
-    here.leased_tables = tables;
-    here.n_leased_tables = table_count;
-    here.is_reference = s != NULL && s->placement == SHERD__V1__PLACEMENT__PLACEMENT_REFERENCE;
-    if (status_consume(rpc_call(f, r->rpc, r->node_id, RPC_SHARD_READ, &here, p->page_arena,
-                                (void **)&reply))) {
-        *refusal_of(r, p->shard_id, sc->fr.table_id) = (struct lease_refusal){
-            loop_now_ns(r->loop) + ms_to_ns(REFUSAL_MS), here.is_reference ? 0 : REFUSAL_READS - 1};
+    here.leased_tables = need->tables;
+    here.n_leased_tables = need->table_count;
+    here.is_reference = need->is_reference;
+    here.needs_quiet = need->needs_quiet;
+    struct status *st =
+        rpc_call(f, r->rpc, r->node_id, RPC_SHARD_READ, &here, p->page_arena, (void **)&reply);
+    if (st != NULL) {
+        *out_why = st->code == STATUS_CONFLICT     ? REMOTE_WRITTEN
+                   : st->code == STATUS_NOT_LEADER ? REMOTE_NO_LEASE
+                                                   : REMOTE_OTHER;
+        need->slot->is_leased &= *out_why == REMOTE_WRITTEN;
+        status_free(st);
         return NULL;
     }
     if (is_recorded && has_to_reserve_gap(sc, reply)) {
+        *out_why = REMOTE_LOCKING;
         return NULL;
     }
-    t->stats.reads++;
     if (is_recorded) {
-        keep(t, sc, q, reply, tables, table_count);
+        keep(sc->t, sc, &q, reply, need);
     }
+    return reply;
+}
+
+Sherd__V1__ReadReply *leased_read(struct fiber *f, struct scan *sc, struct scan_part *p,
+                                  bool is_recorded)
+{
+    struct txn *t = sc->t;
+    const struct shard_info *s = shard_map_by_id(t->router->meta, p->shard_id);
+    if (t->options.as_of != 0 || !is_followed_here(t->router, s)) {
+        t->stats.local_reads += s != NULL && s->leader_hint == t->router->node_id;
+        return NULL;
+    }
+    struct lease_need need = {0};
+    enum remote_reason why = find_need(sc, s, is_recorded, &need);
+    if (why == REMOTE_NO_LEASE && !need.slot->is_leased) {
+        probe(f, t->router, p->shard_id, &need);
+    }
+    Sherd__V1__ReadReply *reply = NULL;
+    if (why == REMOTE_NO_LEASE && need.slot->is_leased && !sc->takes_snapshot) {
+        reply = read_here(f, sc, p, &need, is_recorded, &why);
+    }
+    t->stats.reads += reply != NULL;
+    (*(reply != NULL ? &t->stats.local_reads : &t->stats.remote_reads[why]))++;
     return reply;
 }
 
 bool leased_may_defer(const struct scan *sc, const Sherd__V1__ReadRequest *q)
 {
     const struct txn *t = sc->t;
-    return t->options.defers_reads && q->reserve == SHERD__V1__RESERVING__RESERVING_IF_EMPTY &&
+    return may_defer(t) && q->reserve == SHERD__V1__RESERVING__RESERVING_IF_EMPTY &&
            q->n_gates == 0 && !q->is_for_claim && !q->current && !q->unrecorded &&
-           sc->snapshot == 0 && !q->txn->cannot_rerun && t->written_count == 0 &&
+           sc->snapshot == 0 && !q->txn->cannot_rerun &&
            t->leased.bytes + q->fragment.len < DEFERRED_BYTES_MAX;
 }
 
@@ -202,7 +279,7 @@ void leased_defer(const struct scan *sc, Sherd__V1__ReadRequest q, const Sherd__
     q.reserve = SHERD__V1__RESERVING__RESERVING_NONE;
     q.reserve_wait_ms = 0; /* A report must not be withheld (Q2). */
     if (!bug_on(BUG_DEFERRED_NOT_REPORTED)) {
-        keep(sc->t, sc, &q, page, &sc->fr.table_id, 0);
+        keep(sc->t, sc, &q, page, &(struct lease_need){0});
     }
 }
 
@@ -358,7 +435,7 @@ struct status *leased_report_deferred(struct fiber *f, struct txn *t)
 {
     TRY(fmutex_lock(f, &t->held.sending));
     const struct leased_read *x = t->leased.newest;
-    while (x != NULL && x->table_count > 0) {
+    while (x != NULL && !x->is_deferred) {
         x = x->next;
     }
     struct status *st = x != NULL ? leased_report(f, t, 0) : NULL;

@@ -13,11 +13,11 @@
 
 #include "scan_impl.h"
 
-/* Whether it is worth trying leased_read() for the part's next page. */
-bool leased_may_read(const struct scan *sc, const struct scan_part *p, bool is_recorded);
-/* q has no transaction. NULL: the leader has to serve it. */
-Sherd__V1__ReadReply *leased_read(struct fiber *f, const struct scan *sc, struct scan_part *p,
-                                  Sherd__V1__ReadRequest *q, bool is_recorded);
+/* Whether leased_read() will probably serve the scan's first page, if that has a timestamp. */
+bool leased_is_expected(const struct scan *sc, uint64_t shard_id, bool is_recorded);
+/* The part's next page, or NULL if the leader has to serve it. Either is counted in the statistics. */
+Sherd__V1__ReadReply *leased_read(struct fiber *f, struct scan *sc, struct scan_part *p,
+                                  bool is_recorded);
 
 /* q is the transaction's first request to its shard. */
 bool leased_may_defer(const struct scan *sc, const Sherd__V1__ReadRequest *q);

@@ -649,6 +649,7 @@ static struct status *unknown_outcome(struct txn *t, struct status *cause)
 static struct status *commit_timestamp(struct fiber *f, struct txn *t, uint32_t attempt,
                                        uint64_t *out)
 {
+    TRY(commit_await_holders(f, t));
     if (bug_on(BUG_TXN_EARLY_COMMIT_TS) && attempt == 1 && t->start != 0) {
         *out = t->start + 1;
         return NULL;

@@ -40,6 +40,7 @@ struct participant {
     bool may_hold;  /* a write or a locking read has failed: the shard may be one ahead of seq */
     bool is_being_contacted; /* a read without a handle is under way */
     bool reads_are_locked;   /* W13, as the last reply has said */
+    bool has_unheard_holders; /* E2, as the last write's reply has said */
     bool has_overlapped;     /* the last read or write began while another was under way */
     int calls_under_way;
     /* commit */

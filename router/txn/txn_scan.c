@@ -174,6 +174,22 @@ static struct status *take_snapshot(struct fiber *f, struct scan *sc)
     return NULL;
 }
 
+static bool wants_workspace(const struct scan *sc, const struct participant *known)
+{
+    const struct txn *t = sc->t;
+    if (sc->fr.lock != LOCK_NONE || sc->is_current) {
+        return true;
+    }
+    if (t->has_lost_reads) {
+        return known != NULL && (known->has_writes || known->has_locks);
+    }
+    if (known != NULL && known->has_handle) {
+        return true; /* own writes are to be seen */
+    }
+    return t->options.isolation == TXN_SERIALIZABLE && !t->options.read_only && !t->single_scan &&
+           t->options.as_of == 0;
+}
+
 /* T5 saves a call where the only shard is led by the oracle's node, and that is not this one. */
 static bool may_leave_snapshot(const struct scan *sc)
 {
@@ -186,7 +202,8 @@ static bool may_leave_snapshot(const struct scan *sc)
     }
     const struct scan_part *p = LIST_ITEM(sc->parts.next, struct scan_part, link);
     const struct shard_info *s = shard_map_by_id(r->meta, p->shard_id);
-    return s != NULL && s->leader_hint == oracle;
+    return s != NULL && s->leader_hint == oracle &&
+           !leased_is_expected(sc, p->shard_id, wants_workspace(sc, NULL));
 }
 
 /* Takes st, the end of that request. Where it has given no rows, any later snapshot will do. */
@@ -233,22 +250,6 @@ static struct status *recut(struct fiber *f, struct scan *sc, struct scan_part *
 }
 
 /* ---- fetching ---- */
-
-static bool wants_workspace(const struct scan *sc, const struct participant *known)
-{
-    const struct txn *t = sc->t;
-    if (sc->fr.lock != LOCK_NONE || sc->is_current) {
-        return true;
-    }
-    if (t->has_lost_reads) {
-        return known != NULL && (known->has_writes || known->has_locks);
-    }
-    if (known != NULL && known->has_handle) {
-        return true; /* own writes are to be seen */
-    }
-    return t->options.isolation == TXN_SERIALIZABLE && !t->options.read_only && !t->single_scan &&
-           t->options.as_of == 0;
-}
 
 /* NOWAIT: shards do not know the names of tables. */
 static struct status *name_table(const struct scan *sc, struct status *st)
@@ -342,14 +343,7 @@ static void take_page(struct scan *sc, struct scan_part *p, Sherd__V1__ReadReply
 
 static bool fetch_leased(struct fiber *f, struct scan *sc, struct scan_part *p)
 {
-    bool is_recorded = wants_workspace(sc, NULL);
-    if (!leased_may_read(sc, p, is_recorded)) {
-        return false;
-    }
-    SCOPED_BUF(bytes);
-    Sherd__V1__ReadRequest q = SHERD__V1__READ_REQUEST__INIT;
-    scan_fill_read(sc, p, &bytes, &q);
-    Sherd__V1__ReadReply *reply = leased_read(f, sc, p, &q, is_recorded);
+    Sherd__V1__ReadReply *reply = leased_read(f, sc, p, wants_workspace(sc, NULL));
     if (reply != NULL) {
         p->is_leased = true;
         take_page(sc, p, reply);

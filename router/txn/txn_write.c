@@ -224,6 +224,7 @@ struct status *txn_send_numbered(struct fiber *f, struct txn *t, uint64_t shard_
     }
     t->logged.count += reply->logged - p->logged;
     p->logged = reply->logged;
+    p->has_unheard_holders = reply->has_unheard_holders;
     TRY(txn_learn_handle(t, p, reply->handle));
     if (reply->conflict) {
         txn_note_conflict(t, reply->cause);

@@ -230,11 +230,22 @@ static struct status *withdraw(struct fiber *f, struct part *p, struct work *w)
  */
 enum verdict { VERDICT_OK, VERDICT_REFUSED, VERDICT_NEVER, VERDICT_CHANGED, VERDICT_FENCED };
 
+/* E2: the timestamp may be older than a read at a holder. That of the next attempt is not. */
+static struct status *refuse_if_unheard(struct fiber *f, struct work *w, uint32_t attempt)
+{
+    if (work_is_unheard(w)) {
+        TRY(part_await_holders(f, w));
+        w->min_attempt = attempt < w->min_attempt ? w->min_attempt : attempt + 1;
+    }
+    return NULL;
+}
+
 /* P2, P3, then in flight, then P4. OK: w is in flight and something has to be proposed. */
 static struct status *check_commit(struct fiber *f, struct part *p, struct work *w,
                                    uint32_t attempt, uint64_t commit, enum verdict *out)
 {
     TRY(piece_wait_own(f, p, w)); /* B11 */
+    TRY(refuse_if_unheard(f, w, attempt));
     while (p->is_frozen && !p->is_dead) {
         TRY(cond_wait(f, &p->thawed));
     }
@@ -249,7 +260,7 @@ static struct status *check_commit(struct fiber *f, struct part *p, struct work 
         *out = VERDICT_FENCED;
         return NULL;
     }
-    if (attempt < w->min_attempt) { /* told so meanwhile: it stays so */
+    if (attempt < w->min_attempt || work_is_unheard(w)) { /* told so meanwhile: it stays so */
         *out = VERDICT_REFUSED;
         return NULL;
     }
@@ -398,6 +409,7 @@ static struct status *commit_at(struct fiber *f, struct part *p, struct work *w,
 /* T3: every lock has been granted. N1: all logged writes of the transaction are in this shard. */
 static struct status *draw_timestamp(struct fiber *f, struct part *p, struct work *w, uint64_t *out)
 {
+    TRY(part_await_holders(f, w));
     uint64_t logged = logged_count(w);
     logged_set_room(w, logged);
     return logged != 0 ? meta_commit_timestamp(f, p->env->meta, logged, out)

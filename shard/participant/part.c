@@ -171,6 +171,9 @@ static void release_rest(struct fiber *f, void *arg)
 
 void part_release_locks(struct part *p, struct work *w)
 {
+    if (w->announced.holders != 0 && !p->is_dead) { /* The next leader may still commit it. */
+        p->env->holders->release(p->env->ctx, w);
+    }
     lock_leave(&p->locks, &w->owner);
     bool is_rest = !lock_release_some(&p->locks, &w->owner, SHARD_RELEASE_TURN);
     lock_set_pending(&p->locks, &w->owner, 0, false);

@@ -28,6 +28,18 @@
 struct meta_client;
 struct part;
 
+/* What the holders of read leases must learn of a workspace (section 16). */
+struct part_holders {
+    /* Before and after a request writes to the table. `is_first`: no earlier one has. */
+    struct status *(*before_write)(struct fiber *f, void *ctx, uint32_t table_id, bool is_first,
+                                   uint64_t lock_timeout_ms);
+    void (*after_write)(void *ctx, struct work *w, uint32_t table_id, uint64_t seq);
+    /* Until they know of all its writes. Then work_is_unheard() is false. */
+    struct status *(*await)(struct fiber *f, void *ctx, struct work *w);
+    /* Its outcome has been applied. */
+    void (*release)(void *ctx, struct work *w);
+};
+
 struct part_env {
     struct loop *loop;
     /* group_propose(): done comes later, never from inside. Only decisions.c calls it. */
@@ -50,9 +62,10 @@ struct part_env {
     struct status *(*pace)(struct fiber *f, void *ctx);
     struct status *(*check_space)(void *ctx, bool adds_rows, uint64_t stored_bytes);
     void (*tidy)(void *ctx);
-    /* E2: a workspace is about to write to the table. May park. May be NULL. */
-    struct status *(*before_write)(struct fiber *f, void *ctx, uint32_t table_id,
-                                   uint64_t lock_timeout_ms);
+    const struct part_holders *holders; /* may be NULL */
+    /* Only for a shadow part, whose reads under a lease use these in place of the write locks (E7). */
+    struct status *(*admit_span)(void *ctx, uint32_t table_id, const struct key_span *span);
+    bool (*has_writers)(void *ctx, uint32_t table_id);
     void *ctx;
     struct fmutex *undo_queue; /* shared by the shards of a loop (undo.c); or NULL */
     uint64_t shard_id;
@@ -303,6 +316,13 @@ struct status *part_rollback(struct fiber *f, struct part *p, const Sherd__V1__R
  */
 struct status *part_decide(struct fiber *f, struct part *p, struct work *w, uint32_t attempt,
                            uint64_t commit, bool is_abort) STATUS_MUST_CHECK;
+
+/* E2: a commit timestamp may be drawn only after this. The caller has a reference. */
+static inline struct status *part_await_holders(struct fiber *f, struct work *w)
+{
+    const struct part_env *env = w->part->env;
+    return work_is_unheard(w) ? env->holders->await(f, env->ctx, w) : NULL;
+}
 
 /* Parks until the workspace changes, for a moment at most. False: it has not. The caller has a reference. */
 bool part_await_briefly(struct fiber *f, struct work *w);

@@ -403,6 +403,16 @@ bool work_reads_are_locked(struct work *w)
     return true;
 }
 
+bool work_uses_table(const struct work *w, uint32_t table_id)
+{
+    for (size_t i = 0; i < w->table_count; i++) {
+        if (w->tables[i].table_id == table_id) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void work_use_table(struct work *w, uint32_t table_id, uint64_t version)
 {
     if (table_id == 0) {

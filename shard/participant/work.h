@@ -109,6 +109,13 @@ struct work_base { /* base rows that the running request has: branch/overlay_wor
     const struct base_row *seen; /* by a locking read, which is about to lock it; or NULL */
 };
 
+struct work_announced { /* what the holders of read leases have been told: read/lease_grants.c */
+    uint64_t id;        /* in their invalidations; 0: there are none */
+    uint64_t awaited;   /* the last update that they must know of before its commit; or 0 */
+    unsigned holders;   /* a bit for each */
+    size_t bytes;       /* of its keys */
+};
+
 struct work {
     struct lock_owner owner;
     struct part *part;
@@ -163,6 +170,7 @@ struct work {
     size_t table_count;
     uint32_t *entered; /* guard.h: the tables in which it may have locks or reservations */
     size_t entered_count;
+    struct work_announced announced;
 
     enum work_state state;
     uint32_t attempt; /* prepared: this attempt at this timestamp */
@@ -218,6 +226,12 @@ void work_truncate_spans(struct work *w, size_t count);
 /* W13: whether all that it has read are single keys which it has written, and so cannot change. */
 bool work_reads_are_locked(struct work *w);
 void work_use_table(struct work *w, uint32_t table_id, uint64_t version);
+bool work_uses_table(const struct work *w, uint32_t table_id);
+/* Whether the holder of a read lease may not know of one of its writes yet. */
+static inline bool work_is_unheard(const struct work *w)
+{
+    return w->announced.awaited != 0;
+}
 static inline bool work_has_writes(const struct work *w)
 {
     return w->writes.count != 0;

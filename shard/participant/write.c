@@ -655,6 +655,7 @@ static struct status *fill_reply(struct part *p, struct work *w, struct arena *a
     reply->deleted = an->is_deleted;
     reply->logged = logged_count(w);
     reply->reads_are_locked = work_reads_are_locked(w);
+    reply->has_unheard_holders = work_is_unheard(w);
     if (an->skipped_count != 0) {
         reply->n_skipped = an->skipped_count;
         reply->skipped = ARENA_ARRAY(a, uint32_t, an->skipped_count);
@@ -714,11 +715,13 @@ static struct status *write_in_order(struct fiber *f, struct part *p, struct wor
     }
     struct writing wr = {.f = f, .p = p, .w = w, .arena = a, .req = req, .fr = d->fr, .seq = seq};
     struct work_table written = written_table(req, d);
+    const struct part_holders *holders = written.table_id != 0 ? p->env->holders : NULL;
+    bool is_first = !work_uses_table(w, written.table_id);
     work_use_table(w, written.table_id, written.version);
     struct status *st = NULL;
-    if (written.table_id != 0 && p->env->before_write != NULL) {
-        st = p->env->before_write(f, p->env->ctx, state_table_of(written.table_id),
-                                  req->txn->lock_timeout_ms);
+    if (holders != NULL) {
+        st = holders->before_write(f, p->env->ctx, state_table_of(written.table_id), is_first,
+                                   req->txn->lock_timeout_ms);
         st = st != NULL ? st : part_check_open(p, w);
     }
     st = st != NULL ? st : logged_begin(f, w, req, seq);
@@ -749,6 +752,9 @@ static struct status *write_in_order(struct fiber *f, struct part *p, struct wor
     } else if (wr.change != NULL) {
         reply->change = wr.change;
         pb_pack(wr.change, &wr.answer.change);
+    }
+    if (holders != NULL) {
+        holders->after_write(p->env->ctx, w, state_table_of(written.table_id), seq);
     }
     wr.answer.is_error = st != NULL;
     answer_free(&w->answer);

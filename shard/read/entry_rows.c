@@ -1,6 +1,7 @@
 /* The step of a Read request from the entries of an index to their rows. */
 #include "reading.h"
 
+#include "base/buggify.h"
 #include "base/check.h"
 #include "base/store/warm.h"
 #include "bounds.h"
@@ -43,7 +44,8 @@ static struct status *settle_rows(struct fiber *f, struct reading *rd, struct sl
                 rd->has_met_lock |=
                     rd->checks_rows && lock_has_foreign_write(&p->locks, &point, NULL);
                 part_raise(p, &point, rd->ts);
-                TRY(reading_await_writers(f, rd, &point));
+                bool is_skipped = reading_is_leased(rd) && bug_on(BUG_LEASE_ROW_UNCHECKED);
+                TRY(is_skipped ? NULL : reading_await_writers(f, rd, &point));
                 out_keys[*out_n] = point.start;
                 out_entries[(*out_n)++] = i;
             }

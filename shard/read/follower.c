@@ -72,6 +72,12 @@ static struct status *shadow_not_leader(void *ctx)
     return replica_not_leader(ctx);
 }
 
+static struct status *shadow_timestamp(struct fiber *f, void *ctx, uint64_t *out)
+{
+    const struct replica *r = ctx;
+    return meta_timestamp(f, r->server->o.meta, out);
+}
+
 void follower_init(struct replica *r)
 {
     cond_init(&r->closed.answered);
@@ -82,6 +88,9 @@ void follower_init(struct replica *r)
                                       .lease_valid = shadow_is_whole,
                                       .confirm = shadow_confirm,
                                       .not_leader = shadow_not_leader,
+                                      .timestamp = shadow_timestamp,
+                                      .admit_span = leases_admit_span,
+                                      .has_writers = leases_have_writers,
                                       .ctx = r,
                                       .shard_id = r->shard_id};
 }
@@ -228,9 +237,7 @@ struct status *follower_read(struct fiber *f, struct replica *r, struct arena *a
         TRY(refuse_base(r, a, req));
     }
     if (req->n_leased_tables > 0) {
-        Sherd__V1__ReadRequest leased = *req;
-        TRY(leases_admit_read(r, req, &leased.ts));
-        return read_shadow(f, r, a, &leased, reply);
+        return leases_read(f, r, a, req, reply);
     }
     /* A depleted node may not take the entries that the read would wait for. */
     if (r->is_diverged || space_level() >= SPACE_DEPLETED || req->ts == 0 ||

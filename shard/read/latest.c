@@ -17,6 +17,9 @@ static bool has_foreign_write_in_spans(const struct reading *rd)
 static bool has_foreign_writes(const struct reading *rd)
 {
     const struct lock_table *t = &rd->p->locks;
+    if (reading_is_leased(rd)) { /* E8. An invalidation in the spans ends the read in this turn. */
+        return rd->fr->is_lookup && rd->p->env->has_writers(rd->p->env->ctx, rd->fr->table_id);
+    }
     if (piece_has_foreign(rd->p, rd->fr, rd->work)) {
         return true;
     }

@@ -1,292 +1,215 @@
-/*
- * The follower's side of read leases: see leases.h.
- *
- * No read waits for a lease. One that finds none goes to the leader, and only notes that its table is
- * in use. One fiber asks for the tables in use at short intervals, and ends when there are none, so a
- * shard that nobody reads can sleep. Its requests may overlap, because a distant leader takes longer
- * to answer than the interval.
- */
-#include "leases.h"
+/* A follower takes in its leader's feed, and serves the reads that its leases allow: see leases.h. */
+#include "lease_asks.h"
 
 #include "base/buggify.h"
 #include "base/loop/lease_guard.h"
 #include "base/mem.h"
-#include "base/scoped.h"
+#include "follower.h"
+#include "invalidations.h"
+#include "replication/commit_hint.h"
 
 enum {
-    TABLES_MAX = 256,
-    /* A table is in use if it is read so often within IN_USE_MS. That is more often than a lease is
-     * renewed, so a lease saves calls. Between regions it is the waits that count. A router tries
-     * at most ten reads a second (REFUSAL_MS), so a count above 80 could not be reached. */
-    IN_USE_READS = 32,
-    DISTANT_IN_USE_READS = 8,
-    READS_A_TRY = 4, /* Without a lease, a router tries one read in so many (REFUSAL_READS). */
-    IN_USE_MS = 2000,
-    REFERENCE_IN_USE_MS = 30000, /* A reference table is so for this long after each read. */
-    ASKS_A_LEASE = 4,
-    INTERVAL_MIN_MS = 10,
-    FIRST_INTERVAL_MS = 80,
-    ANSWER_MS = 2000,
-    SILENT_LEADER_MS = 500,
-    HOT_PERCENT = 50, /* of a core */
+    INVALIDATIONS_MAX = 1 << 18, /* A replica that has fallen so far behind leaves the feed. */
+    HOT_PERCENT = 50,            /* of a core */
     HOT_PAUSE_MS = 60000,
-    CLOCK_RATE_MARGIN = 50, /* Two clocks differ by a fiftieth at most. */
 };
-
-struct held_table {
-    uint32_t table_id;
-    unsigned reads, reads_in_use; /* since read_ns; how many are enough */
-    uint64_t read_ns, wanted_until_ns, ask_from_ns;
-    uint64_t asked_ns;
-    uint64_t until_ns; /* The lease ends then. The rest is as the leader has told it. */
-    uint64_t newest, index, epoch, high;
-};
-
-static uint64_t now_ns(const struct replica *r)
-{
-    return loop_clock_ns(r->server->loop);
-}
-
-static struct held_table *find_table(const struct replica *r, uint32_t table_id)
-{
-    for (size_t i = 0; i < r->held.count; i++) {
-        if (r->held.tables[i].table_id == table_id) {
-            return &r->held.tables[i];
-        }
-    }
-    return NULL;
-}
 
 void leases_free_held(struct replica *r)
 {
     mem_free(r->held.tables);
+    invalidations_destroy(r->held.invalidations);
 }
 
-static bool is_following(const struct replica *r)
-{
-    return !r->is_closing && !r->is_diverged && r->part == NULL && r->group != NULL &&
-           !r->server->is_stopping && !r->fsm.lacks_state;
-}
+/* ---- the feed ---- */
 
-/* ---- asking ---- */
-
-static void take_reply(struct replica *r, const Sherd__V1__LeaseReply *reply, uint64_t sent_ns)
+/* 0: none. */
+static void begin_feed(struct replica *r, uint64_t feed)
 {
-    uint64_t until_ns = sent_ns + reply->duration_ns - reply->duration_ns / CLOCK_RATE_MARGIN;
-    for (size_t i = 0; i < reply->n_tables; i++) {
-        const Sherd__V1__TableLease *lease = reply->tables[i];
-        struct held_table *t = find_table(r, lease->table_id);
-        if (t != NULL && lease->newest == 0) {
-            t->ask_from_ns = sent_ns + ms_to_ns(lease->retry_ms);
-        } else if (t != NULL && until_ns > t->until_ns) {
-            t->asked_ns = sent_ns;
-            t->until_ns = until_ns;
-            t->newest = lease->newest;
-            t->index = lease->index;
-            t->epoch = reply->epoch;
-            t->high = reply->high;
-        }
-    }
-    if (reply->duration_ns != 0) {
-        r->held.interval_ns = reply->duration_ns / ASKS_A_LEASE;
-    }
-}
-
-static void ask(struct fiber *f, struct replica *r)
-{
-    SCOPED_ARENA(a);
-    Sherd__V1__LeaseRequest q = SHERD__V1__LEASE_REQUEST__INIT;
-    uint64_t sent_ns = now_ns(r), revocations = r->held.revocations;
-    uint64_t leader = group_leader_node(r->group);
-    q.shard_id = r->shard_id;
-    q.tables = ARENA_ARRAY(a, uint32_t, r->held.count + 1);
+    invalidations_destroy(r->held.invalidations);
+    r->held.invalidations = feed != 0 ? invalidations_create() : NULL;
+    r->held.feed = feed;
+    r->held.batch = 0;
     for (size_t i = 0; i < r->held.count; i++) {
-        const struct held_table *t = &r->held.tables[i];
-        if (sent_ns < t->wanted_until_ns && sent_ns >= t->ask_from_ns) {
-            q.tables[q.n_tables++] = t->table_id;
+        r->held.tables[i].is_granted = false;
+    }
+}
+
+/* False: its kind is unknown. */
+static bool take_update(struct replica *r, const Sherd__V1__LeaseUpdate *u, uint64_t applied)
+{
+    struct held_table *t = leases_find_held(r, u->table_id);
+    switch (u->kind) {
+    case SHERD__V1__LEASE_UPDATE_KIND__LEASE_UPDATE_GRANT:
+    case SHERD__V1__LEASE_UPDATE_KIND__LEASE_UPDATE_REVOKE:
+        if (t != NULL) {
+            t->is_granted = u->kind == SHERD__V1__LEASE_UPDATE_KIND__LEASE_UPDATE_GRANT;
+            t->is_quiet = u->is_quiet;
+            t->newest = u->newest;
+            t->index = u->index;
+            t->epoch = u->epoch;
+        }
+        return true;
+    case SHERD__V1__LEASE_UPDATE_KIND__LEASE_UPDATE_INVALIDATE:
+        if (u->n_keys == 0) {
+            invalidations_add(r->held.invalidations, u->writer, u->table_id, slice_str(""));
+        }
+        for (size_t i = 0; i < u->n_keys; i++) {
+            invalidations_add(r->held.invalidations, u->writer, u->table_id, pb_slice(u->keys[i]));
+        }
+        return true;
+    case SHERD__V1__LEASE_UPDATE_KIND__LEASE_UPDATE_RELEASE:
+        invalidations_release(r->held.invalidations, u->writer,
+                              bug_on(BUG_LEASE_RELEASE_EARLY) ? 0 : applied);
+        return true;
+    default:
+        return false;
+    }
+}
+
+/* Any table with an invalidation may have had a commit, whose timestamp is at most the leader's H. */
+static void note_commits(struct replica *r, uint64_t high)
+{
+    for (struct held_table *t = r->held.tables; t < r->held.tables + r->held.count; t++) {
+        if (invalidations_meet_table(r->held.invalidations, t->table_id)) {
+            t->newest = high;
         }
     }
-    if (q.n_tables == 0 || leader == 0 || leader == r->server->o.node_id) {
+    if (r->held.batch == 1 || !bug_on(BUG_LEASE_OLD_HIGH)) {
+        part_raise_high(follower_shadow(r), high);
+    }
+}
+
+void leases_take_updates(struct replica *r, const Sherd__V1__LeaseRequest *q,
+                         Sherd__V1__LeaseReply *reply)
+{
+    if (q->batch == 1) {
+        begin_feed(r, q->feed);
+    }
+    reply->has_left = q->feed == 0 || q->feed != r->held.feed;
+    if (reply->has_left) {
         return;
     }
-    q.reads = r->held.reads;
-    r->held.reads = 0;
-    Sherd__V1__LeaseReply *reply = NULL;
-    fiber_set_deadline(f, sent_ns + ms_to_ns(ANSWER_MS));
-    if (status_consume(
-            rpc_call(f, r->server->o.rpc, leader, RPC_SHARD_LEASE, &q, a, (void **)&reply)) ||
-        reply->duration_ns == 0) {
-        r->held.interval_ns = ms_to_ns(SILENT_LEADER_MS); /* Reads go to the leader meanwhile. */
-    } else if (revocations == r->held.revocations) {      /* E3: none has overtaken the reply. */
-        take_reply(r, reply, sent_ns);
+    bool is_whole = q->batch == ++r->held.batch && leases_is_following(r);
+    for (size_t i = 0; i < q->n_updates && is_whole; i++) {
+        is_whole = take_update(r, q->updates[i], q->applied);
     }
-}
-
-struct asking {
-    struct list link;
-    struct replica *replica;
-    struct fiber *fiber; /* NULL until it runs */
-};
-
-static void ask_fiber(struct fiber *f, struct shard_server *s, void *arg)
-{
-    (void)s;
-    struct asking *x = arg;
-    x->fiber = f;
-    if (is_following(x->replica)) {
-        ask(f, x->replica);
+    if (is_whole) {
+        note_commits(r, q->high);
+        group_hint_commit(r->group, q->term, q->applied);
+        invalidations_drop_applied(r->held.invalidations, group_applied_index(r->group));
     }
-    list_unlink(&x->link);
-    replica_leave(x->replica);
-    mem_free(x);
-}
-
-/* Forgets the tables that are not read any more. Returns whether one is in use. */
-static bool sweep_tables(struct replica *r)
-{
-    uint64_t now = now_ns(r);
-    bool is_any_wanted = false;
-    for (size_t i = r->held.count; i > 0; i--) {
-        struct held_table *t = &r->held.tables[i - 1];
-        if (now < t->wanted_until_ns) {
-            is_any_wanted = true;
-        } else if (now - t->read_ns > ms_to_ns(IN_USE_MS)) {
-            *t = r->held.tables[--r->held.count];
-        }
+    if (!is_whole || invalidations_count(r->held.invalidations) > INVALIDATIONS_MAX) {
+        begin_feed(r, 0);
+        reply->has_left = true;
     }
-    return is_any_wanted;
-}
-
-static void renew(struct fiber *f, struct shard_server *s, void *arg)
-{
-    struct replica *r = arg;
-    struct list asks;
-    list_head_init(&asks);
-    r->held.interval_ns = ms_to_ns(FIRST_INTERVAL_MS);
-    while (is_following(r) && !fiber_is_cancelled(f) && sweep_tables(r)) {
-        struct asking *x = MEM_NEW(struct asking);
-        x->replica = r;
-        list_push_back(&asks, &x->link);
-        replica_enter(r);
-        server_spawn(s, ask_fiber, x);
-        uint64_t least_ns = ms_to_ns(INTERVAL_MIN_MS);
-        fiber_set_deadline(
-            f, now_ns(r) + (r->held.interval_ns > least_ns ? r->held.interval_ns : least_ns));
-        (void)status_consume(cond_wait(f, &r->closed.answered)); /* Closing the replica wakes it. */
-    }
-    struct list *it;
-    while ((it = list_pop_front(&asks)) !=
-           NULL) { /* They must not hold up a replica that closes. */
-        struct asking *x = LIST_ITEM(it, struct asking, link);
-        list_head_init(&x->link);
-        if (x->fiber != NULL) {
-            fiber_cancel(x->fiber);
-        }
-    }
-    r->held.is_renewing = false;
-    replica_leave(r);
 }
 
 /* ---- serving ---- */
 
-static bool is_leased(const struct replica *r, const struct held_table *t, uint64_t now)
+/* E1. Returns NULL unless the table is leased at this moment. */
+static const struct held_table *find_leased(struct replica *r, uint32_t table_id)
 {
-    return t != NULL && now < t->until_ns && t->epoch == r->state->epoch &&
-           t->asked_ns >= lease_guard_check(r->server->loop, r->shard_id) &&
-           !lease_guard_distrusts_clock(r->server->loop) &&
-           (group_applied_index(r->group) >= t->index || bug_on(BUG_LEASE_READ_EARLY));
+    const struct held_leases *held = &r->held;
+    const struct held_table *t = leases_find_held(r, table_id);
+    struct loop *l = r->server->loop;
+    if (t == NULL || !t->is_granted || !leases_is_following(r) || t->epoch != r->state->epoch ||
+        held->lease.feed != held->feed || loop_clock_ns(l) >= held->lease.until_ns ||
+        held->lease.asked_ns < lease_guard_check(l, r->shard_id) ||
+        lease_guard_distrusts_clock(l)) {
+        return NULL;
+    }
+    uint64_t applied = group_applied_index(r->group);
+    invalidations_drop_applied(held->invalidations, applied);
+    return applied >= t->index || bug_on(BUG_LEASE_READ_EARLY) ? t : NULL;
 }
 
-static unsigned reads_in_use(const struct shard_server *s)
+/* Only a leader splits a shard by its load, so a replica that is much busier leaves the reads to it. */
+static bool is_too_busy(struct replica *r)
 {
-    if (nodes_span_regions(s->o.meta)) {
-        return DISTANT_IN_USE_READS;
-    }
-    return s->o.lease_reads != 0 ? s->o.lease_reads : IN_USE_READS;
-}
-
-/* NULL if there are too many. */
-static struct held_table *note_read(struct replica *r, uint32_t table_id, bool is_reference,
-                                    uint64_t now)
-{
-    struct held_table *t = find_table(r, table_id);
-    if (t == NULL) {
-        (void)sweep_tables(r);
-        if (r->held.count == TABLES_MAX) {
-            return NULL;
-        }
-        r->held.tables = mem_realloc(r->held.tables, (r->held.count + 1) * sizeof(*t));
-        t = &r->held.tables[r->held.count++];
-        *t = (struct held_table){.table_id = table_id};
-    }
-    if (t->reads == 0 || now - t->read_ns > ms_to_ns(IN_USE_MS)) {
-        t->read_ns = now;
-        t->reads = 0;
-        t->reads_in_use = reads_in_use(r->server);
-    }
-    t->reads += now < t->until_ns ? 1 : READS_A_TRY;
-    if (t->reads >= t->reads_in_use || is_reference) {
-        t->wanted_until_ns = now + ms_to_ns(is_reference ? REFERENCE_IN_USE_MS : IN_USE_MS);
-        if (!r->held.is_renewing) {
-            r->held.is_renewing = true;
-            replica_enter(r);
-            server_spawn(r->server, renew, r);
-        }
-    }
-    return t;
-}
-
-/* Only a leader splits a shard by its load, so a replica that is too busy leaves the reads to it. */
-static bool is_too_busy(struct replica *r, uint64_t now)
-{
-    if (r->held.is_renewing && shard_load_cpu_us(r) >= CPU_LOOP_US / 100 * HOT_PERCENT) {
+    uint64_t now = loop_now_ns(r->server->loop);
+    uint32_t cpu_us = r->held.is_renewing ? shard_load_cpu_us(r) : 0;
+    if (cpu_us >= CPU_LOOP_US / 100 * HOT_PERCENT && r->held.leader_cpu_us < cpu_us / 2) {
         r->held.paused_until_ns = now + ms_to_ns(HOT_PAUSE_MS);
     }
     return now < r->held.paused_until_ns;
 }
 
-struct status *leases_admit_read(struct replica *r, const Sherd__V1__ReadRequest *q,
-                                 uint64_t *out_ts)
+static bool may_use_leases(struct replica *r, struct table_reads reads)
 {
-    uint64_t now = now_ns(r), latest = r->state->watermark;
-    if (!is_following(r) || q->txn != NULL || q->epoch < r->state->epoch ||
-        (!q->is_reference && is_too_busy(r, now))) {
+    return leases_is_following(r) && (reads.is_reference || !is_too_busy(r));
+}
+
+static bool are_leased(struct replica *r, const uint32_t *tables, size_t count, bool needs_quiet)
+{
+    bool are = true;
+    for (size_t i = 0; i < count && are; i++) {
+        const struct held_table *t = find_leased(r, tables[i]);
+        are = t != NULL && (t->is_quiet || !needs_quiet);
+    }
+    return are;
+}
+
+struct status *leases_probe(struct replica *r, const Sherd__V1__LeaseRequest *q)
+{
+    struct table_reads reads = {q->reads, q->needs_quiet, q->is_reference};
+    if (!may_use_leases(r, reads)) {
         return replica_not_leader(r);
     }
-    bool is_all_leased = true;
-    for (size_t i = 0; i < q->n_leased_tables; i++) {
-        const struct held_table *t = note_read(r, q->leased_tables[i], q->is_reference, now);
-        is_all_leased = is_all_leased && is_leased(r, t, now);
-        latest = is_all_leased && t->high > latest ? t->high : latest;
+    for (size_t i = 0; i < q->n_tables; i++) {
+        leases_note_reads(r, q->tables[i], reads);
     }
-    if (!is_all_leased) {
+    return are_leased(r, q->tables, q->n_tables, q->needs_quiet) ? NULL : replica_not_leader(r);
+}
+
+/* A read that has met an invalidation does not count in favor of the lease. */
+struct status *leases_read(struct fiber *f, struct replica *r, struct arena *a,
+                           const Sherd__V1__ReadRequest *q, Sherd__V1__ReadReply *reply)
+{
+    struct table_reads reads = {1, q->needs_quiet, q->is_reference};
+    if (q->txn != NULL || q->epoch < r->state->epoch || !may_use_leases(r, reads) ||
+        !are_leased(r, q->leased_tables, q->n_leased_tables, q->needs_quiet)) {
         return replica_not_leader(r);
+    }
+    struct part *p = part_ref(follower_shadow(r));
+    part_raise_high(p, r->state->watermark);
+    struct status *st = part_read(f, p, a, q, reply);
+    part_unref(p);
+    TRY(st);
+    for (size_t i = 0; i < q->n_leased_tables && leases_is_following(r); i++) {
+        leases_note_reads(r, q->leased_tables[i], reads);
     }
     r->held.reads++;
     callers_count(&r->callers, r->server->o.node_id, false);
     metric_add(r->server->m_leased_reads, 1);
-    *out_ts = q->ts != 0 ? q->ts : latest;
     return NULL;
 }
 
-struct status *leases_check(const struct replica *r, const Sherd__V1__LeaseRequest *q)
+/* E7 */
+struct status *leases_admit_span(void *ctx, uint32_t table_id, const struct key_span *span)
 {
-    bool holds = is_following(r);
-    for (size_t i = 0; i < q->n_tables && holds; i++) {
-        const struct held_table *t = find_table(r, q->tables[i]);
-        holds = is_leased(r, t, now_ns(r)) && t->newest <= q->ts;
+    struct replica *r = ctx;
+    if (find_leased(r, table_id) == NULL) {
+        return replica_not_leader(r);
     }
-    return holds ? NULL : replica_not_leader(r);
+    return invalidations_meet_span(r->held.invalidations, table_id, span)
+               ? status_new(CONFLICT, "another transaction is writing these rows")
+               : NULL;
 }
 
-void leases_give_up(struct replica *r, const Sherd__V1__LeaseRequest *q)
+bool leases_have_writers(void *ctx, uint32_t table_id)
 {
-    r->held.revocations++;
-    for (size_t i = 0; i < r->held.count; i++) {
-        bool is_named = q->n_tables == 0;
-        for (size_t k = 0; k < q->n_tables; k++) {
-            is_named |= q->tables[k] == r->held.tables[i].table_id;
-        }
-        r->held.tables[i].until_ns = is_named ? 0 : r->held.tables[i].until_ns;
+    struct replica *r = ctx;
+    return find_leased(r, table_id) == NULL ||
+           invalidations_meet_table(r->held.invalidations, table_id);
+}
+
+/* E5 */
+struct status *leases_check(struct replica *r, const Sherd__V1__LeaseRequest *q)
+{
+    bool holds = true;
+    for (size_t i = 0; i < q->n_tables && holds; i++) {
+        holds = !leases_have_writers(r, q->tables[i]) &&
+                leases_find_held(r, q->tables[i])->newest <= q->ts;
     }
+    return holds ? NULL : replica_not_leader(r);
 }

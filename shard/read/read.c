@@ -107,7 +107,7 @@ static struct status *settle(struct fiber *f, struct reading *rd)
             part_raise(p, &k, rd->ts);
         }
     }
-    if (p->locks.pending_count != 0) {
+    if (p->locks.pending_count != 0 || reading_is_leased(rd)) {
         uint32_t before = 0;
         for (int i = 0; i < rd->fr->nspans; i++) {
             if (scan_rest(&rd->scan, i, &k)) {

@@ -58,6 +58,12 @@ static inline bool reading_reduces(const struct reading *rd)
     return fr->naggs != 0 || fr->ngroups != 0 || (fr->nsort != 0 && fr->limit >= 0);
 }
 
+/* Whether a follower serves it under read leases. */
+static inline bool reading_is_leased(const struct reading *rd)
+{
+    return rd->req->n_leased_tables > 0 && rd->p->env->admit_span != NULL;
+}
+
 /* Whether the request may go on after it has parked. */
 struct status *reading_check(struct fiber *f, struct reading *rd) STATUS_MUST_CHECK;
 /* Replaces the reference of a long row by its bytes. */

@@ -44,6 +44,9 @@ static void pass(struct reading *rd, struct slice key)
 struct status *reading_await_writers(struct fiber *f, struct reading *rd,
                                      const struct key_span *span)
 {
+    if (reading_is_leased(rd)) {
+        return rd->p->env->admit_span(rd->p->env->ctx, rd->fr->table_id, span);
+    }
     const struct lock_owner *self = rd->work != NULL ? &rd->work->owner : NULL;
     struct key_span rest = *span;
     while (may_pass_more(rd)) {

@@ -185,8 +185,14 @@
     X(LEASE_OWN_TIMEOUT, "a leader takes its own election timeout for that of its followers")      \
     X(LEASE_PROMISE_FORGOTTEN, "a restart with a shorter election timeout shortens a promise")     \
     X(LEASE_DESPITE_QUORUM_READS, "a leader uses its lease although raft.quorum_reads is on")      \
-    X(LEASE_NOT_REVOKED, "a write does not revoke the read leases of its table")                   \
-    X(LEASE_BESIDE_WRITER, "a read lease is granted while a transaction has written")              \
+    X(LEASE_NOT_REVOKED, "a write neither revokes the read leases of its table nor invalidates")   \
+    X(LEASE_BESIDE_WRITER, "a read lease is granted without regard to the present writers")        \
+    X(LEASE_INTENTS_UNSEEN, "write intents invalidate nothing at the holders of read leases")      \
+    X(LEASE_COMMIT_UNHEARD, "a commit does not wait for the holders of read leases")               \
+    X(LEASE_SILENT_FORGOTTEN, "a holder that has not answered is forgotten at once")               \
+    X(LEASE_RELEASE_EARLY, "a holder drops an invalidation before it has applied the outcome")     \
+    X(LEASE_ROW_UNCHECKED, "a holder checks the entries of a lookup, but not their rows")          \
+    X(LEASE_OLD_HIGH, "a holder reads at the timestamp of its grant")                              \
     X(LEASE_READ_EARLY, "a follower uses a read lease before it has caught up")                    \
     X(LEASE_NOT_VALIDATED, "a commit does not validate the reads under a lease")                   \
     X(LEASE_OUTLIVES_TRANSFER, "a leader hands over while read leases run")                        \

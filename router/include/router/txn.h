@@ -304,10 +304,22 @@ void txn_id(const struct txn *t, uint64_t *out_incarnation, uint64_t *out_counte
 struct status *txn_outcome(struct fiber *f, struct router *r, uint64_t incarnation,
                            uint64_t counter, const char **out) STATUS_MUST_CHECK;
 
+/* Why a read went to another node although this one has a replica of its shard. */
+enum remote_reason : uint8_t {
+    REMOTE_NO_LEASE,
+    REMOTE_WRITTEN,   /* Another transaction is writing its rows. */
+    REMOTE_LOCKING,   /* It locks or reserves rows, or checks a constraint. */
+    REMOTE_OWN_WORK,  /* Its transaction has written, or has a workspace in that shard. */
+    REMOTE_OTHER,
+    REMOTE_REASONS
+};
+
 /* For EXPLAIN ANALYZE and the slow log. */
 struct txn_stats {
     uint64_t reads, writes, rpcs, rows, bytes, refreshes, retries;
     uint64_t scanned; /* rows and index entries that shards have looked at */
+    uint64_t local_reads; /* those of `reads` that a replica on this node has served */
+    uint64_t remote_reads[REMOTE_REASONS];
 };
 const struct txn_stats *txn_stats(const struct txn *t);
 

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""A follower serves present reads of tables that are seldom written, and no client can tell."""
+"""A follower serves present reads of tables, also beside their writers, and no client can tell."""
 import contextlib
 import itertools
 import os
@@ -89,6 +89,50 @@ def changes_show_at_once(c):
         expect(got == expected, f"after {change}: {got}")
 
 
+def is_local(c, conn, sql, expected):
+    before = leased(c)
+    got = query(conn, sql)
+    expect(got == expected, f"{sql} gives {got}")
+    return leased(c) > before
+
+
+def only_written_rows_go_to_the_leader(c):
+    table = fresh_table(c)
+    query(c.near, f"CREATE INDEX ON {table} (n); INSERT INTO {table} SELECT g, g FROM generate_series(3, 3000) g; ANALYZE {table}")
+    far, other = c.connect(c.far), c.connect(c.leader)
+    await_lease(c, far, table)
+    query(other, f"BEGIN; UPDATE {table} SET n = 9000 WHERE id = 7; INSERT INTO {table} VALUES (3500, 3500)")
+    await_that(lambda: not is_local(c, far, f"SELECT n FROM {table} WHERE id = 7", [(7,)]), "the row is invalidated")
+    await_that(lambda: not is_local(c, far, f"SELECT n FROM {table} WHERE id > 3400", []), "the range is invalidated")
+    for condition in "id = 8", "n = 8", "id BETWEEN 8 AND 8.5":
+        await_lease(c, far, table, f"SELECT id FROM {table} WHERE {condition}")
+    query(other, "COMMIT")
+    for sql, expected in (f"SELECT id FROM {table} WHERE n = 9000", 7), (f"SELECT n FROM {table} WHERE id > 3400", 3500):
+        is_local(c, far, sql, [(expected,)])
+        await_lease(c, far, table, sql)
+        is_local(c, far, sql, [(expected,)])
+
+
+def each_commit_shows_at_once(c):
+    """The writers are at the leader, at the reader's node and at the third one, and some commits have two shards."""
+    table = fresh_table(c)
+    far = c.connect(c.far)
+    writers = [c.near, c.connect(c.far), c.connect(c.far % 3 + 1)]
+    forms = ("UPDATE {0} SET n = {1} WHERE id = 2", "BEGIN; UPDATE {0} SET n = {1} WHERE id = 2; COMMIT",
+             "UPDATE {0} SET n = {1} WHERE id = 2; UPDATE rate SET n = n WHERE id = 9",
+             "BEGIN; UPDATE {0} SET n = -1 WHERE id = 2; ROLLBACK; UPDATE {0} SET n = {1} WHERE id = 2")
+    await_lease(c, far, table)
+    local = 0
+    for n in range(1, 121):
+        query(writers[n % 3], forms[n % 4].format(table, n))
+        expect(query(far, f"SELECT n FROM {table} WHERE id = 2") == [(n,)], f"commit {n} is not seen")
+        for _ in range(3):
+            query(far, f"SELECT FROM {table} WHERE id = 1")
+        local += is_local(c, far, f"SELECT n FROM {table} WHERE id = 1", [(0,)])
+    expect(local > 0, "no read beside the writers was local")
+    return f"{local} of 120 reads of another row were local"
+
+
 def begin_leased(c, conn, begin, table, condition="id = 1"):
     """Leaves a transaction open whose read was served under a lease. A statement's first runs reserve their rows at the leader."""
     def is_leased():
@@ -163,7 +207,8 @@ def silent_holder_is_waited_out(c):
 def main():
     with Cluster() as c:
         prepare(c)
-        cases = (same_results, changes_show_at_once, writers_wait_for_readers, transactions_are_validated,
+        cases = (same_results, changes_show_at_once, only_written_rows_go_to_the_leader, each_commit_shows_at_once,
+                 writers_wait_for_readers, transactions_are_validated,
                  a_read_is_validated_to_its_end, silent_holder_is_waited_out)
         return run_cases([(case.__name__, lambda case=case: case(c)) for case in cases if case.__name__ in sys.argv or len(sys.argv) == 1])
 
