@@ -25,3 +25,6 @@ sherd_executable(model_pieces
   LINK sherd_base)
 sherd_add_test(model_pieces COMMAND model_pieces NEEDS model_pieces TIMEOUT 120 LABELS sim)
 sherd_add_test(model_pieces_bugs COMMAND model_pieces --bugs NEEDS model_pieces TIMEOUT 120 LABELS sim)
+
+# The rules of read leases as a model, in the same way.
+sherd_add_test(model_leases COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/leases.py TIMEOUT 120 LABELS sim)
