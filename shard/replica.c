@@ -275,6 +275,7 @@ static void fsm_role_changed(struct group_fsm *fsm, enum group_role role, uint64
         fatal("shard %llu cannot be led: %s", (unsigned long long)r->shard_id, st->message);
     }
     if (r->part->prepared_count > 0) { /* Reads under a lease may have packed undecided versions. */
+        follower_deinit(r);
         segment_map_clear(&r->state->segments);
     }
     r->part->kept.previous_term = group_previous_term(r->group);

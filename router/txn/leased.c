@@ -35,7 +35,7 @@ struct lease_need {
 
 struct leased_read {
     struct leased_read *next; /* an earlier one */
-    uint64_t shard_id, ts, command;
+    uint64_t shard_id, epoch, ts, command;
     uint32_t tables[TABLES_MAX];
     size_t table_count; /* 0 if the leader has served it */
     bool would_reserve;
@@ -185,6 +185,7 @@ static void keep(struct txn *t, const struct scan *sc, Sherd__V1__ReadRequest *q
     struct leased_read *x = mem_alloc(sizeof(*x) + bytes.len);
     *x = (struct leased_read){.next = t->leased.newest,
                               .shard_id = q->shard_id,
+                              .epoch = q->epoch,
                               .ts = q->ts,
                               .command = t->command,
                               .table_count = need->table_count,
@@ -452,6 +453,7 @@ static bool is_unchanged(struct fiber *f, struct router *r, struct leased_read *
     q.step = SHERD__V1__LEASE_STEP__LEASE_CHECK;
     q.tables = x->tables;
     q.n_tables = x->table_count;
+    q.epoch = x->epoch;
     q.ts = x->ts;
     return bug_on(BUG_LEASE_NOT_VALIDATED) ||
            !status_consume(rpc_call(f, r->rpc, r->node_id, RPC_SHARD_LEASE, &q, a, &reply));
@@ -459,7 +461,7 @@ static bool is_unchanged(struct fiber *f, struct router *r, struct leased_read *
 
 static bool is_alike(const struct leased_read *x, const struct leased_read *y)
 {
-    return y != NULL && x->shard_id == y->shard_id && x->ts == y->ts &&
+    return y != NULL && x->shard_id == y->shard_id && x->epoch == y->epoch && x->ts == y->ts &&
            x->table_count == y->table_count &&
            memcmp(x->tables, y->tables, x->table_count * sizeof(*x->tables)) == 0;
 }

@@ -1,6 +1,7 @@
 /* See invalidations.h. */
 #include "invalidations.h"
 
+#include "api/pb.h"
 #include "base/buf.h"
 #include "base/list.h"
 #include "base/mem.h"
@@ -102,20 +103,20 @@ static void count_table(struct invalidations *s, struct writer *w, struct keymap
     }
 }
 
-void invalidations_add(struct invalidations *s, uint64_t writer, uint32_t table_id,
-                       struct slice key)
+void invalidations_add(struct invalidations *s, const Sherd__V1__LeaseUpdate *u)
 {
-    struct writer *w = find_writer(s, writer);
+    struct writer *w = find_writer(s, u->writer);
     if (w == NULL) {
         w = MEM_NEW(struct writer);
-        w->id = writer;
+        w->id = u->writer;
         HASH_ADD(hh, s->writers, id, sizeof(w->id), w);
     }
-    count_table(s, w, &s->tables, table_id);
-    if (key.len == 0) {
-        count_table(s, w, &s->whole_tables, table_id);
-    } else {
-        count_key(s, w, &s->keys, key);
+    count_table(s, w, &s->tables, u->table_id);
+    if (u->n_keys == 0) {
+        count_table(s, w, &s->whole_tables, u->table_id);
+    }
+    for (size_t i = 0; i < u->n_keys; i++) {
+        count_key(s, w, &s->keys, pb_slice(u->keys[i]));
     }
 }
 

@@ -7,6 +7,8 @@
 
 #include "sql/fragment.h"
 
+#include "sherd/v1/lease.pb-c.h"
+
 struct invalidations;
 
 struct invalidations *invalidations_create(void);
@@ -14,9 +16,7 @@ struct invalidations *invalidations_create(void);
 void invalidations_destroy(struct invalidations *s);
 size_t invalidations_count(const struct invalidations *s);
 
-/* An empty key stands for the whole table. */
-void invalidations_add(struct invalidations *s, uint64_t writer, uint32_t table_id,
-                       struct slice key);
+void invalidations_add(struct invalidations *s, const Sherd__V1__LeaseUpdate *u);
 /* Those of the writer may go once that entry is applied. The indexes of successive calls do not fall. */
 void invalidations_release(struct invalidations *s, uint64_t writer, uint64_t index);
 void invalidations_drop_applied(struct invalidations *s, uint64_t applied_index);

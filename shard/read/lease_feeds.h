@@ -1,6 +1,7 @@
 /*
  * A *feed* is the sequence of updates that a leader sends to one holder of read leases: grants, revocations,
  * invalidations and their releases. They travel in numbered batches, of which one is under way at a time.
+ * No batch is sent twice, so the holder may take the first one for the beginning.
  *
  * Invariant: a feed ends only when its holder cannot read under it any more. After a batch has failed, the feed takes
  * no updates and is not renewed, so whoever waits for the holder waits for the end of the lease.

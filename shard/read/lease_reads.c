@@ -50,12 +50,7 @@ static bool take_update(struct replica *r, const Sherd__V1__LeaseUpdate *u, uint
         }
         return true;
     case SHERD__V1__LEASE_UPDATE_KIND__LEASE_UPDATE_INVALIDATE:
-        if (u->n_keys == 0) {
-            invalidations_add(r->held.invalidations, u->writer, u->table_id, slice_str(""));
-        }
-        for (size_t i = 0; i < u->n_keys; i++) {
-            invalidations_add(r->held.invalidations, u->writer, u->table_id, pb_slice(u->keys[i]));
-        }
+        invalidations_add(r->held.invalidations, u);
         return true;
     case SHERD__V1__LEASE_UPDATE_KIND__LEASE_UPDATE_RELEASE:
         invalidations_release(r->held.invalidations, u->writer,
@@ -206,7 +201,7 @@ bool leases_have_writers(void *ctx, uint32_t table_id)
 /* E5 */
 struct status *leases_check(struct replica *r, const Sherd__V1__LeaseRequest *q)
 {
-    bool holds = true;
+    bool holds = q->epoch == r->state->epoch; /* A split may have taken the keys that were read. */
     for (size_t i = 0; i < q->n_tables && holds; i++) {
         holds = !leases_have_writers(r, q->tables[i]) &&
                 leases_find_held(r, q->tables[i])->newest <= q->ts;

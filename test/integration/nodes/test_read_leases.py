@@ -178,6 +178,21 @@ def a_read_is_validated_to_its_end(c):
     far.close()
 
 
+def a_read_is_validated_after_a_split(c):
+    """The lease of the left half says nothing about a row that has gone to the right half."""
+    table = fresh_table(c)
+    far, other = c.connect(c.far), c.connect(c.far)
+    begin_leased(c, far, "BEGIN ISOLATION LEVEL SERIALIZABLE", table, "id = 2")
+    (shard,), = query(c.near, "SELECT shard_id FROM sherd_table_shards WHERE tablename = %s", (table,))
+    c.cli("shard", "split", str(shard), "--at", f"table {table} (2)", "-p", str(c.sql_port(c.leader) + 1))
+    query(c.near, f"UPDATE {table} SET n = 9 WHERE id = 2")
+    await_lease(c, other, table, f"SELECT n FROM {table} WHERE id = 1")
+    with contextlib.suppress(psycopg2.errors.SerializationFailure):
+        query(far, "UPDATE rate SET n = n WHERE id = 5; COMMIT")
+        expect(False, "the transaction has committed, although a row that it has read has changed")
+    far.close()
+
+
 def writers_wait_for_readers(c):
     """At the default level the reader does not fail, as with a reservation."""
     far = c.connect(c.far)
@@ -209,7 +224,7 @@ def main():
         prepare(c)
         cases = (same_results, changes_show_at_once, only_written_rows_go_to_the_leader, each_commit_shows_at_once,
                  writers_wait_for_readers, transactions_are_validated,
-                 a_read_is_validated_to_its_end, silent_holder_is_waited_out)
+                 a_read_is_validated_to_its_end, silent_holder_is_waited_out, a_read_is_validated_after_a_split)
         return run_cases([(case.__name__, lambda case=case: case(c)) for case in cases if case.__name__ in sys.argv or len(sys.argv) == 1])
 
 
