@@ -14,7 +14,7 @@ sherd_add_test(raft_sim_checked COMMAND raft_sim --seed 1000001 --seeds 60 NEEDS
 file(GLOB workloads CONFIGURE_DEPENDS faults/*.c workloads/*.c standby/*.c)
 sherd_executable(sherd_sim
   SOURCES main.c child.c sherd_sim.c rows.c cluster.c cluster_loops.c client.c nemesis.c replicas.c rescue.c history.c observer.c
-          index_check.c branch_model.c branch_history.c cache_check.c partial.c progress.c ${workloads} ../lib/sim_net.c ../lib/sim_rpc.c ../lib/sim_tcp.c
+          index_check.c branch_model.c branch_history.c cache_check.c partial.c progress.c readers.c ${workloads} ../lib/sim_net.c ../lib/sim_rpc.c ../lib/sim_tcp.c
           ../lib/sim_tcp_links.c ../lib/sim_streams.c
   LINK sherd_node_loops sherd_router sherd_shard sherd_metadata sherd_replication sherd_sql sherd_api sherd_base PkgConfig::RAFT)
 get_target_property(shard_dir sherd_shard SOURCE_DIR)
@@ -57,7 +57,8 @@ function(sherd_sim_workloads suffix options)
     sherd_add_test(sherd_sim_${workload}${suffix} COMMAND sherd_sim ${options} --workload ${workload} NEEDS sherd_sim TIMEOUT 600 LABELS sim)
   endforeach()
 endfunction()
-sherd_sim_workloads("" "--seeds;6" branches fences forward holders join journal rates rules sequence slots stored table_locks till)
+sherd_sim_workloads("" "--seeds;6" branches fences forward holders join journal rules sequence slots stored table_locks till)
+sherd_sim_workloads("" "--seeds;4;--readers" rates)
 sherd_sim_workloads("" "--seeds;4" backup jobs reports reshard subscription)
 sherd_sim_workloads(_calm "--seeds;2;--calm" holders jobs sequence subscription)
 sherd_sim_workloads(_checked "--seed;1000001;--seeds;2" journal slots subscription)
@@ -107,9 +108,10 @@ sherd_add_test(stopped_clock COMMAND stopped_clock NEEDS stopped_clock TIMEOUT 1
 
 # Written schedules of SQL sessions.
 sherd_executable(staged_sql
-  SOURCES staged_sql.c child.c cluster.c cluster_loops.c client.c ../lib/sim_net.c ../lib/sim_rpc.c
+  SOURCES staged_sql.c staged/read_leases.c staged/steps.c
+          child.c cluster.c cluster_loops.c client.c ../lib/sim_net.c ../lib/sim_rpc.c
   LINK sherd_node_loops sherd_router sherd_shard sherd_metadata sherd_replication sherd_sql sherd_api sherd_base PkgConfig::RAFT)
-target_include_directories(staged_sql PRIVATE ${replication_dir} ${shard_dir} ${router_dir})
+target_include_directories(staged_sql PRIVATE . ${replication_dir} ${shard_dir} ${router_dir})
 sherd_add_test(staged_sql COMMAND staged_sql NEEDS staged_sql TIMEOUT 120 LABELS sim)
 
 # Large clusters without faults, under a cost model. The programs never take their cluster down.

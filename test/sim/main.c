@@ -4,7 +4,7 @@
  *   sherd_sim --seed N [--seeds COUNT] [--nodes N] [--loops N] [--bug NAME] [--isolation rc|rr]
  *             [--workload NAME] [--expect-failure] [--calm] [--damage] [--lost-disk] [--trace]
  *             [--partial] [--fault NAME] [--cluster-version N] [--equal-settings] [--standby]
- *             [--no-detours]
+ *             [--no-detours] [--readers]
  *
  * Each seed runs in a process of its own: three nodes (every fourth seed: five) with metadata,
  * shards and routers, the key space cut into three shards, clients on every node, a nemesis that
@@ -20,6 +20,9 @@
  *
  * --damage: disks also damage what they hold (atlas.h), as they do in some seeds without it.
  * --lost-disk: likewise, a node loses its stores and rejoins (lost_disk.h).
+ *
+ * --readers: each node has clients that only read (readers.h), as it has in a third of the seeds
+ * without it. A run fails if it has several such seeds, and no lease has served a read beside a writer.
  *
  * --standby: a primary and its standby instead, which change roles (standby/sites.h).
  *
@@ -52,9 +55,19 @@ static int seed_body(void *ctx)
     return (x->options->standby ? standby_run_seed : sim_run_seed)(x->seed, x->options);
 }
 
+static struct {
+    unsigned long long seeds, reads, beside_writers;
+} leased;
+
 static void seed_line(void *ctx, const char *line)
 {
     const struct one_seed *x = ctx;
+    unsigned long long reads, beside_writers;
+    if (sscanf(line, SIM_LEASES_LINE, &reads, &beside_writers) == 2) {
+        leased.seeds++;
+        leased.reads += reads;
+        leased.beside_writers += beside_writers;
+    }
     if (x->options->trace || x->options->calm) {
         puts(line);
     }
@@ -65,6 +78,20 @@ static int run_child(uint64_t seed, const struct sim_options *options, char *tex
 {
     struct one_seed x = {seed, options};
     return child_run(&(struct child_run){seed_body, seed_line, &x}, text, size);
+}
+
+/* One seed may have no leases at all, because of its settings and faults. */
+static bool are_leases_tested(void)
+{
+    if (leased.seeds > 0) {
+        printf("%llu seeds with readers, " SIM_LEASES_LINE "\n", leased.seeds, leased.reads,
+               leased.beside_writers);
+    }
+    bool are = leased.seeds < 4 || leased.beside_writers > 0;
+    if (!are) {
+        printf("FAILED: no lease has served a read beside a writer\n");
+    }
+    return are;
 }
 
 int main(int argc, char **argv)
@@ -81,6 +108,7 @@ int main(int argc, char **argv)
         {"no-detours", no_argument, NULL, 'D'},
         {"damage", no_argument, NULL, 'd'},
         {"lost-disk", no_argument, NULL, 'l'},
+        {"readers", no_argument, NULL, 'r'},
         {"calm", no_argument, NULL, 'c'},
         {"isolation", required_argument, NULL, 'i'},
         {"trace", no_argument, NULL, 't'},
@@ -172,6 +200,9 @@ int main(int argc, char **argv)
         case 'l':
             o.lost_disk = true;
             break;
+        case 'r':
+            o.readers = true;
+            break;
         case 'c':
             o.calm = true;
             break;
@@ -182,7 +213,7 @@ int main(int argc, char **argv)
             fprintf(stderr,
                     "usage: sherd_sim --seed N [--seeds COUNT] [--nodes N] [--bug NAME] "
                     "[--isolation rc|rr] [--workload NAME] [--expect-failure] "
-                    "[--damage] [--lost-disk] "
+                    "[--damage] [--lost-disk] [--readers] "
                     "[--calm] [--pieces BYTES] [--equal-settings] [--standby] "
                     "[--partial] [--fault NAME] [--no-detours] [--cluster-version N] [--trace]\n");
             return 2;
@@ -215,7 +246,8 @@ int main(int argc, char **argv)
             fflush(stdout);
         }
     }
+    bool is_tested = are_leases_tested();
     printf("%llu seeds, %llu failed, %llu stuck\n", (unsigned long long)seeds,
            (unsigned long long)failed, (unsigned long long)stuck);
-    return expect_failure || failed + stuck > 0 ? 1 : 0;
+    return expect_failure || failed + stuck > 0 || !is_tested ? 1 : 0;
 }

@@ -229,6 +229,23 @@ static uint64_t stop_leader(void)
     return is_alone ? pause_ns + 300000000 : 0;
 }
 
+static void strike(void *ctx);
+
+/* Read leases need a cluster that has worked for a while, and the next fault is to meet them. */
+static void relent(void *ctx)
+{
+    struct cluster *c = &world.cluster;
+    bool is_whole = true;
+    sim_net_heal(c->net);
+    for (struct cluster_node *n = &c->nodes[1]; n <= &c->nodes[c->node_count]; n++) {
+        is_whole &= n->is_gone || (n->is_booted && !n->is_paused);
+    }
+    if (world.healed_ns == 0) {
+        sim_at(c->sim, now() + ms_to_ns(is_whole ? 300 + below(300) : 50),
+               is_whole ? strike : relent, ctx);
+    }
+}
+
 static void strike(void *ctx)
 {
     (void)ctx;
@@ -311,7 +328,7 @@ static void strike(void *ctx)
             cluster_spawn(n, transfer_fiber, x);
         }
     }
-    sim_at(c->sim, now() + next_ns, strike, NULL);
+    sim_at(c->sim, now() + next_ns, world.has_readers && below(3) != 0 ? relent : strike, NULL);
 }
 
 /* Merges need all their nodes, and few would get through at the pace of the other faults. */
@@ -535,6 +552,7 @@ static void vary_settings(struct cluster_node *n)
             draw_setting(n, &settings[i]);
         }
     }
+    n->settings.config.quorum_reads &= !world.has_readers; /* It rules out read leases. */
     if (c->loops > 1 && rng_below(&settings_rng, 2) == 0) {
         n->settings.config.loops = 1 + (uint32_t)rng_below(&settings_rng, CLUSTER_LOOPS_MAX);
     }
@@ -596,7 +614,7 @@ void nemesis_heal(void)
 void nemesis_start(void)
 {
     wrong_clocks_start();
-    sim_at(world.cluster.sim, now() + 300000000, strike, NULL);
+    sim_at(world.cluster.sim, now() + (world.has_readers ? 600000000 : 300000000), strike, NULL);
     if (world.cluster.seed % 3 == 0) {
         reshape(NULL);
     }

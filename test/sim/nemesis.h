@@ -1,6 +1,6 @@
 /*
- * The nemesis: strikes every 50 to 450 ms with a fault drawn from the seed, until it is healed. It also
- * gives each node other settings.
+ * The nemesis: strikes every 50 to 450 ms with a fault drawn from the seed, until it is healed. With
+ * readers, it often lets the cluster recover first. It also gives each node other settings.
  */
 #ifndef TEST_SIM_NEMESIS_H
 #define TEST_SIM_NEMESIS_H

@@ -18,6 +18,7 @@
 #include "observer.h"
 #include "partial.h"
 #include "progress.h"
+#include "readers.h"
 #include "replicas.h"
 #include "rescue.h"
 #include "router_internal.h"
@@ -208,19 +209,25 @@ static void restart_client(void *ctx)
 
 static void client_fiber(struct fiber *f, struct cluster_node *n, void *arg)
 {
-    (void)arg;
+    bool is_reader = arg != NULL;
+    uint64_t pause_ms = is_reader ? READERS_PAUSE_MS : is_partial ? 500 : 30;
     struct client c;
     client_init(&c, n);
     int me = doing_count < 511 ? doing_count++ : 511;
     doing[me].node = n->id;
     doing[me].boots = n->boots;
     while (!world.is_ending) {
-        const struct workload *w = draw_one();
         doing[me].since_ns = now();
-        doing[me].what = w->name;
-        act(f, &c, w);
+        if (is_reader) {
+            doing[me].what = "read";
+            readers_act(f, &c);
+        } else {
+            const struct workload *w = draw_one();
+            doing[me].what = w->name;
+            act(f, &c, w);
+        }
         doing[me].what = "sleep";
-        if (status_consume(fiber_sleep(f, 1000000 + below(is_partial ? 500 : 30) * 1000000))) {
+        if (status_consume(fiber_sleep(f, 1000000 + below(pause_ms) * 1000000))) {
             /* The end of its session has cancelled this fiber. The node's only client comes back. */
             if (is_partial && world.cluster.nodes[n->id].is_booted) {
                 sim_at(world.cluster.sim, now(), restart_client, &world.cluster.nodes[n->id]);
@@ -242,9 +249,10 @@ static void place_client(struct fiber *f, struct cluster_node *n, void *arg)
 static void start_clients(struct cluster_node *n, void *ctx)
 {
     (void)ctx;
-    for (int i = 0; i < (is_partial ? 1 : WORLD_CLIENTS) && !world.is_ending; i++) {
+    int ordinary = is_partial ? 1 : WORLD_CLIENTS - world.has_readers;
+    for (int i = 0; i < ordinary + (world.has_readers ? READERS_A_NODE : 0) && !world.is_ending; i++) {
         world.clients[n->id]++;
-        cluster_spawn(n, place_client, NULL);
+        cluster_spawn(n, place_client, i < ordinary ? NULL : &world.has_readers);
     }
 }
 
@@ -777,6 +785,7 @@ static void run_clients(const struct sim_options *options)
 {
     struct cluster *c = &world.cluster;
     world.started_ns = now();
+    world.has_readers = world.has_readers && readers_prepare();
     c->on_booted = start_clients;
     c->on_failed = nemesis_disk_failed;
     for (int i = 1; i <= c->node_count; i++) {
@@ -800,6 +809,9 @@ static void run_clients(const struct sim_options *options)
             lost_disk_start();
         }
         sim_run(c->sim, now() + WORLD_RUN_NS, NULL, NULL);
+    }
+    if (world.has_readers) {
+        readers_report();
     }
     nemesis_heal();
     atlas_end_outages();
@@ -886,6 +898,9 @@ int sim_run_seed(uint64_t seed, const struct sim_options *options)
     world.reserves = seed % 13 < 6;
     world.calm = options->calm;
     is_partial = options->partial;
+    bool are_readers_drawn = !options->calm && !options->equal_settings &&
+                             (seed * UINT64_C(0x9E3779B97F4A7C15) >> 48) % 3 == 0;
+    world.has_readers = (options->readers || are_readers_drawn) && !is_partial;
     rng_seed(&world.rng, seed ^ 0x5eed);
     /* Calm with three: where there are more, replicas move and leaders with them, which ends
      * transactions. */

@@ -18,9 +18,13 @@ struct sim_options {
     bool equal_settings;          /* all nodes have the same ones, at every boot */
     bool damage;                  /* disks damage what they hold (atlas.h), whatever the seed */
     bool lost_disk;               /* a node rejoins (lost_disk.h), whatever the seed */
+    bool readers;                 /* each node has clients that only read (readers.h), whatever the seed */
     bool calm;                    /* no faults */
     bool trace;
 };
+
+/* What a seed with readers prints: reads under a lease, and statements that one has served beside a writer. */
+#define SIM_LEASES_LINE "leases: %llu reads, %llu beside writers"
 
 /* 0 when all checks hold. A failed check prints the seed and what is wrong and ends the process.
  * One call a process. */

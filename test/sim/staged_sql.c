@@ -5,7 +5,8 @@
  * SHERD_BUG plants a bug.
  */
 #include "child.h"
-#include "client.h"
+#include "staged/read_leases.h"
+#include "staged/steps.h"
 
 #include "base/buggify.h"
 #include "base/log.h"
@@ -22,165 +23,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { HOME = 1, LEADER = 2, NODES = 3, TABLES = 3, ONE_WAY_US = 5000 };
-
 struct world world;
 
 enum told world_outcome(struct status *st)
 {
     return status_consume(st) ? TOLD_ABORTED : TOLD_COMMITTED;
-}
-
-struct scenario {
-    const char *name;
-    void (*run)(void);
-};
-
-static struct {
-    const struct scenario *scenario;
-    bool is_on, is_done;
-    struct client one, two;
-    uint64_t shards[TABLES];
-    uint64_t next_leader;
-} trial;
-
-/* ---- steps, which run the cluster until they have ended ---- */
-
-static bool is_done(void *ctx)
-{
-    (void)ctx;
-    return trial.is_done;
-}
-
-static void run_on(struct cluster_node *n,
-                   void (*fn)(struct fiber *f, struct cluster_node *n, void *arg), void *arg)
-{
-    trial.is_done = false;
-    cluster_spawn(n, fn, arg);
-    if (!sim_run(world.cluster.sim, now() + (120 * SECOND), is_done, NULL)) {
-        cluster_stuck(&world.cluster, "a step does not end");
-    }
-}
-
-static void pass_ms(uint64_t ms)
-{
-    sim_run(world.cluster.sim, now() + ms_to_ns(ms), NULL, NULL);
-}
-
-struct question {
-    struct client *client;
-    const char *text, *answer;
-};
-
-static void send_question(struct fiber *f, struct cluster_node *n, void *arg)
-{
-    (void)n;
-    struct question *q = arg;
-    struct sql_result r = {0};
-    struct status *st = sql(f, q->client, &r, "%s", q->text);
-    const char *value = r.nrows > 0 ? sql_text(&r, 0, 0) : "";
-    q->answer = arena_strdup(q->client->arena, st != NULL ? st->sqlstate : value);
-    status_free(st);
-    trial.is_done = true;
-}
-
-/* Returns the first value, an SQLSTATE, or an empty text. */
-static const char *ask(struct client *c, const char *text)
-{
-    struct question q = {c, text, NULL};
-    run_on(c->node, send_question, &q);
-    return q.answer;
-}
-
-static void expect(struct client *c, const char *text, const char *wanted)
-{
-    const char *answer = ask(c, text);
-    if (strcmp(answer, wanted) != 0) {
-        cluster_fail(&world.cluster, "%s gives \"%s\", not \"%s\"", text, answer, wanted);
-    }
-}
-
-static void check(bool holds, const char *what)
-{
-    if (!holds) {
-        cluster_fail(&world.cluster, "it is not true that %s", what);
-    }
-}
-
-static void connect_to(struct client *c, uint64_t node_id)
-{
-    client_init(c, &world.cluster.nodes[node_id]);
-    expect(c, "SET sherd.read_leases = off", "");
-    if (!trial.is_on) {
-        expect(c,
-               "SET sherd.disable = deferred_reads, forward_reads, pass_commits, "
-               "sequence_prefetch, short_lookups",
-               "");
-    }
-    pass_ms(1);
-}
-
-static void stop_balancing(struct fiber *f, struct cluster_node *n, void *arg)
-{
-    (void)arg;
-    check(!status_consume(shard_balance_set(f, n->meta, true)), "balancing is off");
-    trial.is_done = true;
-}
-
-static void hand_over(struct fiber *f, struct cluster_node *n, void *group_id)
-{
-    struct group *g = host_find(n->host, *(uint64_t *)group_id);
-    struct group_replica replicas[GROUP_REPLICAS_MAX];
-    size_t count = g != NULL && group_is_leader(g) ? group_config(g, replicas, NODES) : 0;
-    for (size_t i = 0; i < count; i++) {
-        if (replicas[i].node_id == trial.next_leader) { /* If it fails, lead_on() asks again. */
-            status_free(group_transfer(f, g, replicas[i].replica_id));
-        }
-    }
-    trial.is_done = true;
-}
-
-static void lead_on(uint64_t node_id, uint64_t group_id)
-{
-    trial.next_leader = node_id;
-    for (int i = 0; i < 300; i++) {
-        const struct group *g = host_find(world.cluster.nodes[node_id].host, group_id);
-        if (g != NULL && group_role(g) == GROUP_LEADER_READY) {
-            return;
-        }
-        run_on(&world.cluster.nodes[1 + (i % NODES)], hand_over, &group_id);
-        pass_ms(20);
-    }
-    cluster_stuck(&world.cluster, "a leader does not move");
-}
-
-/* Returns the new shard. */
-static uint64_t split_before(struct slice at)
-{
-    cluster_split_later(trial.two.node, at);
-    for (int i = 0; !slice_eq(shard_map_find(trial.two.node->meta, at)->start, at); i++) {
-        check(i < 3000, "the shard is split");
-        pass_ms(10);
-    }
-    return shard_map_find(trial.two.node->meta, at)->shard_id;
-}
-
-static uint64_t split_at(char table, uint32_t index_id)
-{
-    SCOPED_BUF(key);
-    const char *oid =
-        ask(&trial.two, arena_printf(trial.two.arena, "SELECT '%c'::regclass::oid", table));
-    key_prefix(&key, (uint32_t)strtoul(oid, NULL, 10), index_id);
-    return split_before(buf_slice(&key));
-}
-
-static bool isolates_leader(void *ctx, uint64_t from, uint64_t to, unsigned channel,
-                            struct slice bytes)
-{
-    (void)ctx;
-    (void)channel;
-    (void)bytes;
-    return (from == LEADER) != (to == LEADER);
 }
 
 /* ---- deferred reads ---- */
@@ -224,7 +71,7 @@ static void repeated_deferred_read(void)
     read_again_and_conflict();
 }
 
-static void get_lease(void)
+static void get_lease_for_blocks(void)
 {
     expect(&trial.one, "RESET sherd.read_leases; SET sherd.reserve_reads = off", "");
     for (int i = 0; i < 200; i++) {
@@ -235,16 +82,22 @@ static void get_lease(void)
 
 static void repeated_leased_read(void)
 {
-    get_lease();
+    get_lease_for_blocks();
     expect(&trial.one, "BEGIN; SELECT v FROM a WHERE id = 1", "0"); /* It takes the snapshot. */
     expect(&trial.one, "SELECT v FROM b WHERE id = 1", "0");
     read_again_and_conflict();
 }
 
+static void leased_write_skew(void)
+{
+    get_lease_for_blocks();
+    write_skew();
+}
+
 static void split_before_write(void)
 {
     begin_reading();
-    (void)split_at('a', 1);
+    (void)split_table('a', 1);
     expect(&trial.two, "UPDATE b SET v = 1 WHERE id = 2", "");
     expect(&trial.one, "UPDATE a SET v = 7 WHERE id = 1", "");
     expect(&trial.one, "COMMIT", "");
@@ -255,7 +108,7 @@ static void split_before_write(void)
 static void split_while_reading(void)
 {
     begin_reading();
-    (void)split_at('a', 9);
+    (void)split_table('a', 9);
     expect(&trial.two, "UPDATE a SET v = 1 WHERE id = 1", "");
     expect(&trial.one, "SELECT v, clock_timestamp() FROM b WHERE id = 1", "0");
     expect(&trial.one, "SELECT v FROM a WHERE id = 2", "0");
@@ -491,15 +344,6 @@ static void begin_stale_reads(void)
     read_stale();
 }
 
-static bool withholds_log(void *ctx, uint64_t from, uint64_t to, unsigned channel,
-                          struct slice bytes)
-{
-    (void)ctx;
-    (void)from;
-    (void)bytes;
-    return to == HOME && channel == SIM_NET_RAFT;
-}
-
 static void closed_ahead_of_the_log(void)
 {
     begin_stale_reads();
@@ -520,55 +364,6 @@ static void elected_without_the_oracle(void)
     read_stale();
 }
 
-/* ---- read leases ---- */
-
-static void write_under_lease(void)
-{
-    sim_net_filter(world.cluster.net, withholds_log, NULL);
-    expect(&trial.two, "UPDATE b SET v = 1; COMMIT", "");
-    expect(&trial.one, "SELECT v FROM b WHERE id = 1", "1");
-}
-
-static void lease_beside_writer(void)
-{
-    expect(&trial.two, "BEGIN; UPDATE b SET v = 1", "");
-    get_lease();
-    sim_net_filter(world.cluster.net, withholds_log, NULL);
-    expect(&trial.two, "COMMIT", "");
-    expect(&trial.one, "SELECT v FROM b WHERE id = 1", "1");
-}
-
-/* The transfer follows a renewal at once, so that the lease would outlive it. */
-static void lease_and_transfer(void)
-{
-    get_lease();
-    const struct group *g = host_find(world.cluster.nodes[LEADER].host, trial.shards[1]);
-    uint64_t until_ns = g->lent_until_ns;
-    for (int i = 0; until_ns != 0 && g->lent_until_ns == until_ns; i++) {
-        check(i < 1000, "the lease is renewed");
-        expect(&trial.one, "SELECT v FROM b WHERE id = 1", "0");
-        pass_ms(5);
-    }
-    lead_on(NODES, trial.shards[1]);
-    write_under_lease();
-}
-
-static void lease_ahead_of_the_log(void)
-{
-    get_lease();
-    write_under_lease();
-    for (int i = 0; i < 400; i++) {
-        expect(&trial.one, "SELECT v FROM b WHERE id = 1", "1");
-        pass_ms(20);
-    }
-}
-
-static void leased_write_skew(void)
-{
-    get_lease();
-    write_skew();
-}
-
 /* ---- transactions ---- */
 
 static void stale_claim(void)
@@ -578,13 +373,6 @@ static void stale_claim(void)
     expect(&trial.one, "SELECT id FROM a WHERE v = 0 LIMIT 1 FOR UPDATE SKIP LOCKED", "2");
 }
 
-static void send_quietly(struct fiber *f, struct cluster_node *n, void *arg)
-{
-    (void)n;
-    struct question *q = arg;
-    check(!status_consume(sql(f, q->client, NULL, "%s", q->text)), "the statement succeeds");
-}
-
 /* R9. An entry of the log takes 200 ms, which is the budget of all three claims. */
 static void claim_beside_a_commit(void)
 {
@@ -592,7 +380,7 @@ static void claim_beside_a_commit(void)
     connect_to(&writer, LEADER);
     connect_to(&worker, LEADER);
     expect(&writer, "CREATE INDEX ON a (v, id); CREATE INDEX ON b (v, id)", "");
-    lead_on(LEADER, split_at('b', 2));
+    lead_on(LEADER, split_table('b', 2));
     expect(&worker, "SET enable_seqscan = off", "");
     sim_net_latency(world.cluster.net, LEADER, HOME, 200000);
     sim_net_latency(world.cluster.net, LEADER, 3, 200000);
@@ -728,7 +516,7 @@ static void second_attempt_during_a_split(void)
     pass_ms(80);
     expect(&reader, "BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT v FROM c WHERE id = 1", "0");
     uint64_t began_ns = now();
-    split_at('a', 1);
+    split_table('a', 1);
     check(now() - began_ns < 3 * SECOND, "the split does not wait for its deadline");
     pass_ms(5000);
     check(commit.answer != NULL && commit.answer[0] == '\0', "the transaction is replayed");
@@ -821,8 +609,8 @@ static void merge_with_next(struct fiber *f, struct cluster_node *n, void *shard
 /* The shard of b has a journal and must stay. That of c is merged into its left neighbor. */
 static void merges_beside_a_journal(void)
 {
-    (void)split_at('b', 1);
-    (void)split_at('c', 1);
+    (void)split_table('b', 1);
+    (void)split_table('c', 1);
     expect(&trial.two, NEW_SLOT, "1");
     expect(&trial.one, "UPDATE b SET v = 1", "");
     run_on(trial.one.node, merge_with_next, &trial.shards[2]);
@@ -842,7 +630,7 @@ static bool has_ended(void *shard_id)
 /* The COMMIT is refused by the shard of c until that has left the shard map, and is then replayed. */
 static void commit_during_a_merge(const char *writes)
 {
-    uint64_t ending = split_at('c', 1);
+    uint64_t ending = split_table('c', 1);
     lead_on(LEADER, ending);
     pass_ms(1000);
     expect(&trial.one, "BEGIN", "");
@@ -1032,11 +820,6 @@ static void restore_between_backups(void)
 
 /* ---- the runs ---- */
 
-#define CASE(run)                                                                                  \
-    {                                                                                              \
-#run, run                                                                                  \
-    }
-
 static const struct scenario scenarios[] = {
     CASE(write_skew),
     CASE(refresh),
@@ -1057,9 +840,6 @@ static const struct scenario scenarios[] = {
     CASE(leases_come_first),
     CASE(closed_ahead_of_the_log),
     CASE(elected_without_the_oracle),
-    CASE(lease_beside_writer),
-    CASE(lease_and_transfer),
-    CASE(lease_ahead_of_the_log),
     CASE(leased_write_skew),
     CASE(stale_claim),
     CASE(claim_beside_a_commit),
@@ -1086,16 +866,27 @@ static const struct scenario scenarios[] = {
     CASE(branch_of_a_branch),
     CASE(branch_before_the_history),
     CASE(restore_between_backups),
+    {},
 };
+
+static void stop_balancing(struct fiber *f, struct cluster_node *n, void *arg)
+{
+    (void)arg;
+    check(!status_consume(shard_balance_set(f, n->meta, true)), "balancing is off");
+    trial.is_done = true;
+}
 
 static int run_trial(void *ctx)
 {
     (void)ctx;
     struct cluster *c = &world.cluster;
-    cluster_init(c, 1, NODES);
+    const char *seed = getenv("SHERD_SEED");
+    cluster_init(c, seed != NULL ? strtoull(seed, NULL, 10) : 1, NODES);
+    c->version_max = VERSION_TO;
     c->follow_ms = 0;
     c->gc_ttl_s = trial.scenario->run == restore_between_backups ? 2 : c->gc_ttl_s;
     c->turn_rows = trial.scenario->run == claim_across_pages ? 4 : c->turn_rows;
+    c->piece_bytes = trial.scenario->piece_bytes;
     c->config.detours = false;
     c->config.quorum_reads = trial.scenario->run == deposed_leader;
     for (uint64_t i = 1; i <= NODES; i++) {
@@ -1111,7 +902,7 @@ static int run_trial(void *ctx)
            "INSERT INTO a VALUES (1, 0), (2, 0); INSERT INTO b TABLE a; INSERT INTO c TABLE a",
            "");
     for (int i = 0; i < TABLES; i++) {
-        trial.shards[i] = split_at((char)('a' + i), 0);
+        trial.shards[i] = split_table((char)('a' + i), 0);
     }
     for (int i = 0; i < TABLES; i++) {
         lead_on(LEADER, trial.shards[i]);
@@ -1138,16 +929,22 @@ static int run_scenario(const struct scenario *s, bool is_on)
     return code;
 }
 
-int main(void)
+static int run_scenarios(const struct scenario *s, const char *only)
 {
-    const char *only = getenv("SHERD_CASE");
     int code = 0;
-    log_set_level(LOG_ERROR);
-    for (size_t i = 0; i < sizeof(scenarios) / sizeof(*scenarios); i++) {
-        if (only == NULL || strcmp(only, scenarios[i].name) == 0) {
-            code |= run_scenario(&scenarios[i], true);
-            code |= run_scenario(&scenarios[i], false);
+    for (; s->name != NULL; s++) {
+        if (only == NULL || strcmp(only, s->name) == 0) {
+            code |= run_scenario(s, true);
+            code |= run_scenario(s, false);
         }
     }
     return code;
+}
+
+int main(void)
+{
+    const char *only = getenv("SHERD_CASE");
+    log_set_level(LOG_ERROR);
+    int code = run_scenarios(scenarios, only);
+    return code | run_scenarios(read_lease_scenarios, only);
 }

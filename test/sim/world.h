@@ -16,6 +16,7 @@ struct world {
     struct rng rng;
     enum txn_isolation isolation; /* of the clients that are checked strictly */
     bool reserves; /* the clients set sherd.reserve_reads */
+    bool has_readers; /* readers.h */
     bool calm;
     bool is_ending;                     /* clients stop */
     uint64_t started_ns;                /* begin of the faults */

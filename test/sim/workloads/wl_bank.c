@@ -4,6 +4,7 @@
  * is what the journal says, and the journal has every acknowledged transfer and no aborted one.
  * Long readers look twice at one snapshot while old versions are collected.
  */
+#include "readers.h"
 #include "workload.h"
 
 #include <string.h>
@@ -14,15 +15,6 @@
 
 static enum told transfers[TRANSFERS_MAX]; /* by number */
 static int transfer_count;
-
-static void setup(struct fiber *f, struct client *c)
-{
-    sql_must(f, c, NULL, "CREATE TABLE account (id int PRIMARY KEY, balance int NOT NULL)");
-    sql_must(f, c, NULL,
-             "CREATE TABLE journal (n int PRIMARY KEY, a int, b int, amount int NOT NULL)");
-    sql_must(f, c, NULL, "INSERT INTO account SELECT i, %d FROM generate_series(0, %d) i", START,
-             ACCOUNTS - 1);
-}
 
 static struct status *add(struct fiber *f, struct client *c, int id, int amount, int how)
 {
@@ -61,6 +53,22 @@ static void audit(struct fiber *f, struct client *c)
         must_be_whole(&r);
     }
     world_outcome(st);
+}
+
+/* Each half may be read at another replica. */
+static void audit_in_halves(struct fiber *f, struct client *c)
+{
+    struct sql_result low, high;
+    int border = 1 + (int)below(ACCOUNTS - 1);
+    client_begin(f, c);
+    struct status *st = sql(f, c, NULL, "BEGIN%s", below(2) == 0 ? " READ ONLY" : "");
+    st = st != NULL ? st : sql(f, c, &low, SUM " WHERE id < %d", border);
+    st = st != NULL ? st : sql(f, c, &high, SUM " WHERE id >= %d", border);
+    if (st == NULL && sql_int(&low, 0, 0) + sql_int(&high, 0, 0) != ACCOUNTS * START) {
+        cluster_fail(&world.cluster, "bank: two reads of a snapshot give %s and %s",
+                     sql_text(&low, 0, 0), sql_text(&high, 0, 0));
+    }
+    sql_end(f, c, st);
 }
 
 static void transfer(struct fiber *f, struct client *c)
@@ -119,6 +127,17 @@ static void long_reader(struct fiber *f, struct client *c)
         }
     }
     sql_end(f, c, st);
+}
+
+static void setup(struct fiber *f, struct client *c)
+{
+    sql_must(f, c, NULL, "CREATE TABLE account (id int PRIMARY KEY, balance int NOT NULL)");
+    sql_must(f, c, NULL,
+             "CREATE TABLE journal (n int PRIMARY KEY, a int, b int, amount int NOT NULL)");
+    sql_must(f, c, NULL, "INSERT INTO account SELECT i, %d FROM generate_series(0, %d) i", START,
+             ACCOUNTS - 1);
+    readers_add(audit);
+    readers_add(audit_in_halves);
 }
 
 static void finish(struct fiber *f, struct client *c)

@@ -6,6 +6,7 @@
  * rows move about, also between shards, by changes of their primary key: each is found all the
  * same, by who waited for it, too.
  */
+#include "readers.h"
 #include "workload.h"
 
 #define COUNTERS 3
@@ -16,16 +17,6 @@ static struct {
     int64_t floor; /* acknowledged or seen */
     int acked, unknown;
 } counters[COUNTERS];
-
-static void setup(struct fiber *f, struct client *c)
-{
-    sql_must(f, c, NULL,
-             "CREATE TABLE counter (place int PRIMARY KEY, id int NOT NULL, v int NOT NULL)");
-    if (below(2) == 0) {
-        sql_must(f, c, NULL, "CREATE INDEX counter_id ON counter (id)");
-    }
-    sql_must(f, c, NULL, "INSERT INTO counter VALUES (0, 0, 0), (1, 1, 0), (2, 2, 0)");
-}
 
 static void must_not_be_below(int id, int64_t v, int64_t floor)
 {
@@ -120,6 +111,17 @@ static void look(struct fiber *f, struct client *c)
         int which = (int)sql_int(&r, i, 0);
         must_not_be_below(which, sql_int(&r, i, 1), floor[which]);
     }
+}
+
+static void setup(struct fiber *f, struct client *c)
+{
+    sql_must(f, c, NULL,
+             "CREATE TABLE counter (place int PRIMARY KEY, id int NOT NULL, v int NOT NULL)");
+    if (below(2) == 0) {
+        sql_must(f, c, NULL, "CREATE INDEX counter_id ON counter (id)");
+    }
+    sql_must(f, c, NULL, "INSERT INTO counter VALUES (0, 0, 0), (1, 1, 0), (2, 2, 0)");
+    readers_add(look);
 }
 
 static void finish(struct fiber *f, struct client *c)

@@ -3,6 +3,7 @@
  * group of them in one statement or one transaction. Any two readers of a group agree on an order
  * of the writes: one has seen all that the other has. The levels with snapshots only.
  */
+#include "readers.h"
 #include "workload.h"
 
 #define MEMBERS 4
@@ -14,11 +15,6 @@ static struct {
     int count;
 } groups[GROUPS_MAX];
 static int current; /* group that is written and read now */
-
-static void setup(struct fiber *f, struct client *c)
-{
-    sql_must(f, c, NULL, "CREATE TABLE fork (member int, grp int, PRIMARY KEY (member, grp))");
-}
 
 static void note(int group, uint32_t mask)
 {
@@ -86,6 +82,12 @@ static void write_one(struct fiber *f, struct client *c)
     if (group == current && world_may(current + 1, GROUPS_MAX) && below(6) == 0) {
         current++;
     }
+}
+
+static void setup(struct fiber *f, struct client *c)
+{
+    sql_must(f, c, NULL, "CREATE TABLE fork (member int, grp int, PRIMARY KEY (member, grp))");
+    readers_add(read_group);
 }
 
 static void finish(struct fiber *f, struct client *c)

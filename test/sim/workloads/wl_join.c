@@ -3,6 +3,7 @@
  * there are at most LINES_MAX of those, which only a join tells the writers. Readers check both, with
  * so little memory that their operators go to files, on a disk that is sometimes too small.
  */
+#include "readers.h"
 #include "workload.h"
 
 #include "base/account.h"
@@ -10,27 +11,17 @@
 
 enum { HEADS = 6, LINES_MAX = 3, SHARE_BYTES = 256 };
 
-static void setup(struct fiber *f, struct client *c)
-{
-    sql_must(f, c, NULL,
-             "CREATE TABLE head (id bigint PRIMARY KEY, total int) WITH (sharding = 'hash', shards "
-             "= 2)");
-    sql_must(f, c, NULL,
-             "CREATE TABLE line (id bigint, n int, amount int, PRIMARY KEY (id, n)) WITH "
-             "(colocate_with = 'head')");
-    sql_must(f, c, NULL, "INSERT INTO head SELECT i, 0 FROM generate_series(0, %d) i", HEADS - 1);
-    sql_must(f, c, NULL, "INSERT INTO line SELECT id, 0, 0 FROM head");
-}
+static int acknowledged[HEADS]; /* additions to the total */
 
 static void add_amount(struct fiber *f, struct client *c)
 {
     int id = (int)below(HEADS);
     client_begin(f, c);
-    sql_end(f, c,
-            sql(f, c, NULL,
-                "BEGIN; UPDATE head SET total = total + 1 WHERE id = %d; "
-                "UPDATE line SET amount = amount + 1 WHERE id = %d AND n = 0",
-                id, id));
+    struct status *st = sql(f, c, NULL,
+                            "BEGIN; UPDATE head SET total = total + 1 WHERE id = %d; "
+                            "UPDATE line SET amount = amount + 1 WHERE id = %d AND n = 0",
+                            id, id);
+    acknowledged[id] += sql_end(f, c, st) == TOLD_COMMITTED;
 }
 
 static void add_line(struct fiber *f, struct client *c)
@@ -104,6 +95,34 @@ static void look(struct fiber *f, struct client *c)
     const char *text = audits[below(AUDITS)];
     size_t share_bytes = (size_t)SHARE_BYTES << below(6);
     (void)audit(f, c, text, share_bytes, below(4) == 0 ? below(500) : UINT32_MAX);
+}
+
+static void look_at_one(struct fiber *f, struct client *c)
+{
+    int id = (int)below(HEADS), least = acknowledged[id];
+    struct sql_result r;
+    client_begin(f, c);
+    struct status *st =
+        sql(f, c, &r, "SELECT total, amount FROM head JOIN line USING (id) WHERE id = %d ORDER BY n",
+            id);
+    if (st == NULL && (r.nrows == 0 || r.nrows > LINES_MAX || sql_int(&r, 0, 0) < least ||
+                       sql_int(&r, 0, 0) != sql_int(&r, 0, 1))) {
+        cluster_fail(&world.cluster, "join: head %d is stale, or disagrees with its lines", id);
+    }
+    world_outcome(st);
+}
+
+static void setup(struct fiber *f, struct client *c)
+{
+    sql_must(f, c, NULL,
+             "CREATE TABLE head (id bigint PRIMARY KEY, total int) WITH (sharding = 'hash', shards "
+             "= 2)");
+    sql_must(f, c, NULL,
+             "CREATE TABLE line (id bigint, n int, amount int, PRIMARY KEY (id, n)) WITH "
+             "(colocate_with = 'head')");
+    sql_must(f, c, NULL, "INSERT INTO head SELECT i, 0 FROM generate_series(0, %d) i", HEADS - 1);
+    sql_must(f, c, NULL, "INSERT INTO line SELECT id, 0, 0 FROM head");
+    readers_add(look_at_one);
 }
 
 static void finish(struct fiber *f, struct client *c)

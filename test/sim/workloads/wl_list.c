@@ -3,6 +3,7 @@
  * savepoints, row locks and own writes that are read again; also single statements without a block,
  * which the server may run again. The history is checked as that of wl_txn.c.
  */
+#include "readers.h"
 #include "workload.h"
 
 #include "base/check.h"
@@ -14,16 +15,14 @@
 
 #define KEYS 6
 #define TXNS_MAX 400
+#define LOOKS_MAX 400
 
 static struct history strict, weak;
 static uint32_t next_element;
-
-static void setup(struct fiber *f, struct client *c)
-{
-    sql_must(f, c, NULL, "CREATE TABLE list (k int PRIMARY KEY, grp int, v text NOT NULL)");
-    sql_must(f, c, NULL, "CREATE INDEX list_grp ON list (grp)");
-    strict.key_count = weak.key_count = 2 * KEYS;
-}
+static int looks; /* in `strict`, beyond TXNS_MAX */
+static struct floor {
+    int acknowledged, seen; /* The list has at least so many elements. */
+} floors[KEYS];
 
 /* "5,17," */
 static uint32_t *elements(const char *text, int *out_count)
@@ -112,10 +111,23 @@ static struct status *statement(struct fiber *f, struct client *c, struct histor
     return append(f, c, h, key);
 }
 
+static void end(struct history_txn *h, enum told told)
+{
+    history_end(h, told, now());
+    for (int i = 0; i < h->op_count && told == TOLD_COMMITTED; i++) {
+        const struct history_op *op = &h->ops[i];
+        if (op->key < KEYS) {
+            struct floor *x = &floors[op->key];
+            x->acknowledged += op->is_append;
+            x->seen = op->seen_count > x->seen ? op->seen_count : x->seen;
+        }
+    }
+}
+
 static void block(struct fiber *f, struct client *c, enum txn_isolation level, bool is_weak)
 {
     struct history *history = is_weak ? &weak : &strict;
-    if (!world_may(history->count, TXNS_MAX)) {
+    if (!world_may(history->count - (is_weak ? 0 : looks), TXNS_MAX)) {
         return;
     }
     bool read_only = below(5) == 0;
@@ -143,26 +155,24 @@ static void block(struct fiber *f, struct client *c, enum txn_isolation level, b
             st = fiber_sleep(f, below(20) * 1000000);
         }
     }
-    enum told told = sql_end(f, c, st);
-    history_end(h, told, now());
+    end(h, sql_end(f, c, st));
 }
 
 static void single(struct fiber *f, struct client *c)
 {
-    if (!world_may(strict.count, TXNS_MAX)) {
+    if (!world_may(strict.count - looks, TXNS_MAX)) {
         return;
     }
     struct history_txn *h = history_begin(&strict, now(), 'a');
     client_begin(f, c);
     struct status *st = statement(f, c, h, below(2) == 0, 0);
     /* An append may be two statements; the second is told alone. */
-    enum told told = world_outcome(st);
-    history_end(h, told, now());
+    end(h, world_outcome(st));
 }
 
 static void step(struct fiber *f, struct client *c)
 {
-    if (!world_may(strict.count, TXNS_MAX)) {
+    if (!world_may(strict.count - looks, TXNS_MAX)) {
         client_begin(f, c);
         world_outcome(sql(f, c, NULL, "SELECT count(*) FROM list"));
         return;
@@ -177,6 +187,63 @@ static void step(struct fiber *f, struct client *c)
     default:
         block(f, c, world.isolation, false);
     }
+}
+
+static struct status *read_range(struct fiber *f, struct client *c, struct history_txn *h)
+{
+    struct sql_result r;
+    int first = (int)below(KEYS - 1);
+    TRY(sql(f, c, &r, "SELECT k, v FROM list WHERE k BETWEEN %d AND %d ORDER BY k", first,
+            first + 1));
+    for (int k = first, row = 0; k <= first + 1; k++) {
+        bool is_there = row < r.nrows && sql_int(&r, row, 0) == k;
+        note_read(h, k, is_there ? sql_text(&r, row++, 1) : NULL);
+    }
+    return NULL;
+}
+
+static struct status *read_some(struct fiber *f, struct client *c, struct history_txn *h)
+{
+    return below(4) == 0 ? read_range(f, c, h) : statement(f, c, h, true, 0);
+}
+
+/* The history has room for only some of the readers' transactions. All are held against real time. */
+static void look(struct fiber *f, struct client *c)
+{
+    static const char *const begins[] = {"BEGIN", "BEGIN READ ONLY"};
+    struct floor before[KEYS];
+    memcpy(before, floors, sizeof(before));
+    bool is_kept = below(4) == 0 && world_may(looks, LOOKS_MAX);
+    looks += is_kept;
+    struct history_txn own = {0}, *h = is_kept ? history_begin(&strict, now(), 'l') : &own;
+    client_begin(f, c);
+    if (below(3) != 0) {
+        end(h, world_outcome(read_some(f, c, h)));
+    } else {
+        struct status *st = sql(f, c, NULL, "%s", begins[below(2)]);
+        for (int i = 0; i < 2 && st == NULL; i++) {
+            st = read_some(f, c, h);
+        }
+        end(h, sql_end(f, c, st));
+    }
+    for (int i = 0; i < h->op_count && h->outcome == TOLD_COMMITTED; i++) {
+        const struct history_op *op = &h->ops[i];
+        const struct floor *x = &before[op->key];
+        if (op->seen_count < x->acknowledged || op->seen_count < x->seen) {
+            cluster_fail(&world.cluster,
+                         "SQL lists: list %d has %d elements, after %d were acknowledged and %d seen",
+                         op->key, op->seen_count, x->acknowledged, x->seen);
+        }
+    }
+    history_forget(&own, 0);
+}
+
+static void setup(struct fiber *f, struct client *c)
+{
+    sql_must(f, c, NULL, "CREATE TABLE list (k int PRIMARY KEY, grp int, v text NOT NULL)");
+    sql_must(f, c, NULL, "CREATE INDEX list_grp ON list (grp)");
+    strict.key_count = weak.key_count = 2 * KEYS;
+    readers_add(look);
 }
 
 static void finish(struct fiber *f, struct client *c)

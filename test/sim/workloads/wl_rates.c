@@ -3,6 +3,7 @@
  * 16). Each has one row with a number. Whoever raises that number also counts the bills that were
  * written at the old one, so a bill that is based on a stale read shows as one too many.
  */
+#include "readers.h"
 #include "workload.h"
 
 enum { TABLES = 2, BILLS_MAX = 3000, RAISE_EVERY_MS = 250 };
@@ -11,15 +12,6 @@ static const char *const tables[TABLES] = {"rate", "tariff"};
 static int64_t known[TABLES]; /* the highest number that any client has been told */
 static uint64_t next_raise_ns[TABLES];
 static int bill_count;
-
-static void setup(struct fiber *f, struct client *c)
-{
-    sql_must(f, c, NULL, "CREATE TABLE rate (id int PRIMARY KEY, n int)");
-    sql_must(f, c, NULL, "CREATE TABLE tariff (id int PRIMARY KEY, n int)");
-    sql_must(f, c, NULL, "CREATE TABLE bill (id int PRIMARY KEY, kind int, n int)");
-    sql_must(f, c, NULL, "CREATE TABLE billed (kind int, n int, bills int, PRIMARY KEY (kind, n))");
-    sql_must(f, c, NULL, "INSERT INTO rate VALUES (1, 0); INSERT INTO tariff VALUES (1, 0)");
-}
 
 static struct status *read_number(struct fiber *f, struct client *c, int kind, int64_t least,
                                   int64_t *out)
@@ -91,6 +83,16 @@ static void raise_number(struct fiber *f, struct client *c)
     if (sql_end(f, c, st) == TOLD_COMMITTED) {
         note_known(kind, n);
     }
+}
+
+static void setup(struct fiber *f, struct client *c)
+{
+    sql_must(f, c, NULL, "CREATE TABLE rate (id int PRIMARY KEY, n int)");
+    sql_must(f, c, NULL, "CREATE TABLE tariff (id int PRIMARY KEY, n int)");
+    sql_must(f, c, NULL, "CREATE TABLE bill (id int PRIMARY KEY, kind int, n int)");
+    sql_must(f, c, NULL, "CREATE TABLE billed (kind int, n int, bills int, PRIMARY KEY (kind, n))");
+    sql_must(f, c, NULL, "INSERT INTO rate VALUES (1, 0); INSERT INTO tariff VALUES (1, 0)");
+    readers_add(look);
 }
 
 static void finish(struct fiber *f, struct client *c)

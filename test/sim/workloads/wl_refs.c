@@ -2,24 +2,12 @@
  * Foreign keys under races: children come and parents go, move and come back, at all levels. In no
  * snapshot there is a child without its parent.
  */
+#include "readers.h"
 #include "workload.h"
 
 #define PARENTS 6
 
 static uint32_t next_child;
-
-static void setup(struct fiber *f, struct client *c)
-{
-    sql_must(f, c, NULL, "CREATE TABLE parent (id int PRIMARY KEY, code int UNIQUE)");
-    sql_must(f, c, NULL,
-             "CREATE TABLE child (id int PRIMARY KEY, p int REFERENCES parent (id), "
-             "code int REFERENCES parent (code))");
-    if (below(2) == 0) {
-        sql_must(f, c, NULL, "CREATE INDEX child_p ON child (p)");
-    }
-    sql_must(f, c, NULL, "INSERT INTO parent SELECT i, 100 + i FROM generate_series(0, %d) i",
-             PARENTS - 1);
-}
 
 static struct status *change(struct fiber *f, struct client *c)
 {
@@ -87,6 +75,20 @@ static void write_some(struct fiber *f, struct client *c)
         }
     }
     sql_end(f, c, st);
+}
+
+static void setup(struct fiber *f, struct client *c)
+{
+    sql_must(f, c, NULL, "CREATE TABLE parent (id int PRIMARY KEY, code int UNIQUE)");
+    sql_must(f, c, NULL,
+             "CREATE TABLE child (id int PRIMARY KEY, p int REFERENCES parent (id), "
+             "code int REFERENCES parent (code))");
+    if (below(2) == 0) {
+        sql_must(f, c, NULL, "CREATE INDEX child_p ON child (p)");
+    }
+    sql_must(f, c, NULL, "INSERT INTO parent SELECT i, 100 + i FROM generate_series(0, %d) i",
+             PARENTS - 1);
+    readers_add(look);
 }
 
 static void finish(struct fiber *f, struct client *c)

@@ -1,0 +1,456 @@
+/*
+ * See read_leases.h, and section 16 of docs/internals/protocol.md for the rules. The session trial.one reads b under
+ * the lease. A holder that has neither the log nor the invalidation would give it the old value.
+ */
+#include "read_leases.h"
+
+#include "base/metrics.h"
+#include "base/scoped.h"
+#include "read/lease_asks.h"
+#include "read/lease_feeds.h"
+#include "sql/codec.h"
+
+#include <stdlib.h>
+
+#define READ_FIRST "SELECT v FROM b WHERE id = 1"
+#define READ_OTHER "SELECT v FROM b WHERE id = 2"
+#define WRITE_FIRST "UPDATE b SET v = 1 WHERE id = 1"
+
+static struct replica *replica_on(uint64_t node_id)
+{
+    return server_replica(world.cluster.nodes[node_id].shards, trial.shards[1]);
+}
+
+static void await(bool (*holds)(void *ctx), void *ctx, const char *what)
+{
+    check(holds(ctx) || sim_run(world.cluster.sim, now() + SECOND, holds, ctx), what);
+}
+
+static bool is_leased(const char *text, const char *wanted)
+{
+    int64_t before = metric_total("sherd_shard_leased_reads_total");
+    expect(&trial.one, text, wanted);
+    return metric_total("sherd_shard_leased_reads_total") > before;
+}
+
+static void use_leases(void)
+{
+    expect(&trial.one, "RESET sherd.read_leases", "");
+}
+
+static void get_lease_for(const char *text, const char *wanted)
+{
+    use_leases();
+    for (int i = 0; !is_leased(text, wanted); i++) {
+        check(i < 300, "the lease is granted");
+    }
+}
+
+static void get_lease(void)
+{
+    get_lease_for(READ_FIRST, "0");
+}
+
+static bool has_new_end(void *until_ns)
+{
+    return replica_on(HOME)->held.lease.until_ns != *(uint64_t *)until_ns;
+}
+
+/* What follows has the longest rest of a lease before it. */
+static void await_renewal(void)
+{
+    await(has_new_end, &(uint64_t){replica_on(HOME)->held.lease.until_ns}, "the lease is renewed");
+}
+
+static void withhold_log(void)
+{
+    sim_net_filter(world.cluster.net, withholds_log, NULL);
+}
+
+/* There is no other holder. */
+static const struct lease_feed *feed_of_holder(void)
+{
+    return &replica_on(LEADER)->grants.feeds->at[0];
+}
+
+static bool has_heard_all(void *ctx)
+{
+    (void)ctx;
+    const struct lease_feed *h = feed_of_holder();
+    return h->id != 0 && h->heard >= h->told;
+}
+
+/* The outcome's release has arrived, too. */
+static void write_without_the_log(const char *text)
+{
+    await_renewal();
+    withhold_log();
+    expect(&trial.two, text, "");
+    await(has_heard_all, NULL, "the holder has the whole feed");
+}
+
+/* ---- grants (E1) ---- */
+
+static bool is_granted(void)
+{
+    const struct held_leases *held = &replica_on(HOME)->held;
+    return held->count == 1 && held->tables[0].is_granted;
+}
+
+/* The reads go on for some renewals and probes after the grant. */
+static void read_through_a_grant(const char *text, const char *wanted)
+{
+    use_leases();
+    for (int i = 0; !is_granted(); i++) {
+        check(i < 300, "the lease is granted");
+        expect(&trial.one, text, wanted);
+    }
+    for (uint64_t until_ns = now() + ms_to_ns(200); now() < until_ns; pass_ms(1)) {
+        expect(&trial.one, text, wanted);
+    }
+}
+
+static void lease_beside_writer(void)
+{
+    expect(&trial.two, "BEGIN; " WRITE_FIRST, "");
+    read_through_a_grant(READ_FIRST, "0");
+    write_without_the_log("COMMIT");
+    expect(&trial.one, READ_FIRST, "1");
+}
+
+/* The holder hears the leader's heartbeats, but stores no entry. */
+static void lease_ahead_of_the_log(void)
+{
+    struct client near;
+    connect_to(&near, LEADER);
+    cluster_set_disk(&world.cluster.nodes[HOME], 30 * SECOND, 0);
+    expect(&near, WRITE_FIRST, "");
+    read_through_a_grant(READ_FIRST, "1");
+}
+
+/* The holder does not hear of the new leader. In even seeds, a notice (L5) would still save it. */
+static void lease_and_transfer(void)
+{
+    struct client far;
+    connect_to(&far, NODES);
+    get_lease();
+    await_renewal();
+    withhold_log();
+    lead_on(NODES, trial.shards[1]);
+    expect(&far, WRITE_FIRST, "");
+    expect(&trial.one, READ_FIRST, "1");
+}
+
+/* ---- invalidations and their release (E2, E3, E7, E8) ---- */
+
+static void lease_without_the_log(void)
+{
+    get_lease();
+    write_without_the_log(WRITE_FIRST "; INSERT INTO b VALUES (5, 7)");
+    expect(&trial.one, READ_FIRST, "1");
+    expect(&trial.one, "SELECT sum(v) FROM b WHERE id > 2", "7");
+    check(is_leased(READ_OTHER, "0"), "the lease serves another row");
+    check(is_leased("SELECT count(*) FROM b WHERE id BETWEEN 2 AND 4", "1"),
+          "the lease serves another range");
+}
+
+static bool has_caught_up(void *ctx)
+{
+    return has_heard_all(ctx) && group_applied_index(replica_on(HOME)->group) ==
+                                     group_applied_index(replica_on(LEADER)->group);
+}
+
+static void lease_after_a_commit(void)
+{
+    get_lease();
+    expect(&trial.two, WRITE_FIRST, "");
+    await(has_caught_up, NULL, "the holder applies the commit");
+    check(is_leased(READ_FIRST, "1"), "the lease serves the new row");
+}
+
+/* The write leaves the entry of the index alone. */
+static void lease_and_lookup(void)
+{
+    static const char lookup[] = "SELECT v FROM b WHERE k = 1";
+    expect(&trial.two, "ALTER TABLE b ADD k int; UPDATE b SET k = id; CREATE INDEX ON b (k)", "");
+    expect(&trial.one, "SET enable_seqscan = off", "");
+    get_lease_for(lookup, "0");
+    write_without_the_log(WRITE_FIRST);
+    expect(&trial.one, lookup, "1");
+}
+
+static void lease_and_intents(void)
+{
+    get_lease();
+    write_without_the_log("INSERT INTO b SELECT g, 1 FROM generate_series(3, 100) g");
+    expect(&trial.one, "SELECT v FROM b WHERE id = 3", "1");
+}
+
+/* They are too many to be named, and too few for intents. */
+static void lease_and_many_keys(void)
+{
+    get_lease();
+    write_without_the_log("INSERT INTO b SELECT g, 1 FROM generate_series(3, 1000) g");
+    expect(&trial.one, "SELECT v FROM b WHERE id = 3", "1");
+    expect(&trial.one, "SELECT v FROM b WHERE id = 1000", "1");
+}
+
+/* ---- commits wait for the holders (E2) ---- */
+
+static void slow_down_holder(void)
+{
+    await_renewal();
+    sim_net_latency(world.cluster.net, LEADER, HOME, UINT64_C(10) * ONE_WAY_US);
+    sim_net_latency(world.cluster.net, NODES, HOME, UINT64_C(10) * ONE_WAY_US);
+}
+
+static void lease_of_a_slow_holder(void)
+{
+    struct client near;
+    connect_to(&near, LEADER);
+    get_lease();
+    slow_down_holder();
+    expect(&near, WRITE_FIRST, "");
+    expect(&trial.one, READ_FIRST, "1");
+}
+
+/* The coordinator draws the timestamp. Without Settle it would need a second one. */
+static void lease_of_two_shards(void)
+{
+    struct client far;
+    connect_to(&far, NODES);
+    get_lease();
+    slow_down_holder();
+    expect(&far, "BEGIN; UPDATE a SET v = 1 WHERE id = 1", "");
+    expect(&far, WRITE_FIRST " RETURNING v", "1");
+    int64_t before = metric_total("sherd_meta_timestamps_total");
+    expect(&far, "COMMIT", "");
+    int64_t drawn = metric_total("sherd_meta_timestamps_total") - before;
+    expect(&trial.one, READ_FIRST, "1");
+    check(drawn == 1, "the first attempt commits");
+}
+
+static bool drops_calls_to_third(void *ctx, uint64_t from, uint64_t to, unsigned channel,
+                                 struct slice bytes)
+{
+    (void)ctx;
+    (void)bytes;
+    return from == LEADER && to == NODES && channel == SIM_NET_RPC;
+}
+
+static bool has_applied_above(void *index)
+{
+    return group_applied_index(replica_on(HOME)->group) > *(uint64_t *)index;
+}
+
+static bool is_answered(void *question)
+{
+    return ((struct question *)question)->answer != NULL;
+}
+
+/* F7: the holder has the version that was prepared in place, and not the entry that takes it away. */
+static void lease_and_aborted_prepare(void)
+{
+    struct client near;
+    struct question commit = {&near, "COMMIT", NULL};
+    connect_to(&near, LEADER);
+    lead_on(NODES, trial.shards[2]);
+    get_lease();
+    expect(&near, "BEGIN ISOLATION LEVEL SERIALIZABLE", "");
+    expect(&near, "SELECT v, clock_timestamp() FROM c WHERE id = 2", "0");
+    expect(&near, WRITE_FIRST "; UPDATE c SET v = 1 WHERE id = 1", "");
+    expect(&trial.two, "UPDATE c SET v = 1 WHERE id = 2", "");
+    uint64_t last = group_last_index(replica_on(LEADER)->group);
+    sim_net_filter(world.cluster.net, drops_calls_to_third, NULL);
+    cluster_spawn(near.node, send_question, &commit);
+    await(has_applied_above, &last, "the holder applies the prepare");
+    withhold_log();
+    await(is_answered, &commit, "the commit ends");
+    check(strcmp(commit.answer, "40001") == 0, "the transaction is aborted");
+    expect(&near, READ_FIRST " FOR UPDATE", "0"); /* It waits for the undoing. */
+    await(has_heard_all, NULL, "the holder has the whole feed");
+    expect(&trial.one, READ_FIRST, "0");
+    check(is_leased(READ_OTHER, "0"), "the lease still runs");
+    sim_net_filter(world.cluster.net, NULL, NULL);
+    get_lease();
+}
+
+/* ---- validation (E5) ---- */
+
+static void split_before_other_row(void)
+{
+    SCOPED_BUF(key);
+    struct datum id = datum_int(2);
+    key_prefix(&key, (uint32_t)strtoul(ask(&trial.two, "SELECT 'b'::regclass::oid"), NULL, 10), 1);
+    key_put_datum(&key, &(struct key_column){.type = TYPE_INT4}, &id);
+    (void)split_before(buf_slice(&key));
+}
+
+/* The shard of the read is leased again and has not changed, but it has lost the row. */
+static void lease_and_split(void)
+{
+    struct client reader;
+    connect_to(&reader, HOME);
+    use_leases();
+    expect(&reader, "RESET sherd.read_leases", "");
+    expect(&trial.one, "SET sherd.reserve_reads = off", "");
+    bool is_kept = false;
+    for (int i = 0; !is_kept; i++) {
+        check(i < 300, "a lease serves the block");
+        expect(&trial.one, "ROLLBACK; BEGIN; SELECT v FROM a WHERE id = 1", "0");
+        is_kept = is_leased(READ_OTHER, "0");
+    }
+    split_before_other_row();
+    expect(&trial.two, "UPDATE b SET v = 1 + (SELECT v FROM c WHERE id = 1) WHERE id = 2", "");
+    int64_t before = metric_total("sherd_shard_leased_reads_total");
+    for (int i = 0; metric_total("sherd_shard_leased_reads_total") == before; i++) {
+        check(i < 300, "the left half is leased");
+        expect(&reader, READ_FIRST, "0");
+    }
+    expect(&trial.one, "UPDATE c SET v = 1 WHERE id = 1; COMMIT", "40001");
+}
+
+/* ---- holders that do not answer (E9) ---- */
+
+static bool drops_all_to_holder(void *ctx, uint64_t from, uint64_t to, unsigned channel,
+                                struct slice bytes)
+{
+    (void)ctx;
+    (void)from;
+    (void)channel;
+    (void)bytes;
+    return to == HOME;
+}
+
+static bool is_batch_under_way(void *ctx)
+{
+    return !has_heard_all(ctx) && feed_of_holder()->sender != NULL;
+}
+
+static void reset_connection(void *node)
+{
+    const struct cluster_node *n = node;
+    n->link->on_broken(n->link->ctx, HOME);
+}
+
+/* The call with the invalidation fails at once, and the holder notices nothing. */
+static void lease_and_reset(void)
+{
+    struct client near;
+    struct question write = {&near, WRITE_FIRST, NULL};
+    connect_to(&near, LEADER);
+    get_lease();
+    await_renewal();
+    await(has_heard_all, NULL, "the holder has the whole feed");
+    sim_net_filter(world.cluster.net, drops_all_to_holder, NULL);
+    cluster_spawn(near.node, send_question, &write);
+    await(is_batch_under_way, NULL, "the invalidation is sent");
+    sim_loop_at(near.node->loop, now(), reset_connection, near.node);
+    await(is_answered, &write, "the write ends");
+    check(write.answer[0] == '\0', "the write succeeds");
+    sim_net_filter(world.cluster.net, NULL, NULL);
+    expect(&trial.one, READ_FIRST, "1");
+}
+
+enum { WRITES = 300 };
+
+static void write_beside_lost_holder(struct client *c)
+{
+    int pauses = 0;
+    for (int i = 0; i < WRITES; i++) {
+        uint64_t began_ns = now();
+        expect(c, "UPDATE b SET v = v + 1 WHERE id = 1", "");
+        check(now() - began_ns <= ms_to_ns(500), "a write takes half a second at most");
+        pauses += now() - began_ns > ms_to_ns(10);
+        pass_ms(10);
+    }
+    check(pauses == 1, "the writes pause once");
+}
+
+static void lease_of_a_dead_holder(void)
+{
+    struct client near;
+    connect_to(&near, LEADER);
+    get_lease();
+    await_renewal();
+    cluster_crash(&world.cluster, HOME, 0);
+    write_beside_lost_holder(&near);
+}
+
+static void lease_of_a_hung_holder(void)
+{
+    struct client near;
+    connect_to(&near, LEADER);
+    get_lease();
+    await_renewal();
+    cluster_pause(trial.one.node, true);
+    write_beside_lost_holder(&near);
+    cluster_pause(trial.one.node, false);
+    get_lease_for(READ_FIRST, arena_printf(near.arena, "%d", WRITES));
+}
+
+/* ---- a busy table ---- */
+
+enum { ROWS = 1000, WRITE_EVERY_MS = 10, READS = 2000 };
+
+static int writes;
+
+static void write_steadily(struct fiber *f, struct cluster_node *n, void *client)
+{
+    (void)n;
+    for (uint64_t due_ns = now();; writes++) {
+        client_begin(f, client);
+        sql_must(f, client, NULL, "UPDATE b SET v = v + 1 WHERE id = %d", 1 + (int)below(ROWS));
+        due_ns += ms_to_ns(WRITE_EVERY_MS);
+        check(!status_consume(fiber_sleep(f, due_ns > now() ? due_ns - now() : 0)), "it sleeps");
+    }
+}
+
+static void lease_of_a_busy_table(void)
+{
+    static struct client near;
+    connect_to(&near, LEADER);
+    rng_seed(&world.rng, world.cluster.seed);
+    expect(&near, arena_printf(near.arena, "INSERT INTO b SELECT generate_series(3, %d), 0", ROWS),
+           "");
+    cluster_spawn(near.node, write_steadily, &near);
+    use_leases();
+    /* The reads of one client, which each wait for the leader, must outnumber the writes. */
+    sim_net_latency(world.cluster.net, HOME, LEADER, ONE_WAY_US / 5);
+    sim_net_latency(world.cluster.net, LEADER, HOME, ONE_WAY_US / 5);
+    get_lease_for("SELECT v FROM b WHERE id = 0", "");
+    uint64_t began_ns = now();
+    int local = 0;
+    writes = 0;
+    for (int i = 0; i < READS; i++) {
+        uint64_t asked_ns = now();
+        int id = 1 + (int)below(ROWS);
+        expect(&trial.one, arena_printf(trial.one.arena, "SELECT v >= 0 FROM b WHERE id = %d", id),
+               "t");
+        local += now() - asked_ns < ms_to_ns(1); /* A call takes 2 ms. */
+        pass_ms(1);
+    }
+    check((uint64_t)(writes + 1) * ms_to_ns(WRITE_EVERY_MS) >= now() - began_ns - ms_to_ns(10),
+          "the writer keeps its pace");
+    check(local >= READS * 99 / 100, "99 % of the reads need no call");
+}
+
+const struct scenario read_lease_scenarios[] = {
+    CASE(lease_beside_writer),
+    CASE(lease_ahead_of_the_log),
+    CASE(lease_and_transfer),
+    CASE(lease_without_the_log),
+    CASE(lease_after_a_commit),
+    CASE(lease_and_lookup),
+    {.name = "lease_and_intents", .run = lease_and_intents, .piece_bytes = 200},
+    CASE(lease_and_many_keys),
+    CASE(lease_of_a_slow_holder),
+    CASE(lease_of_two_shards),
+    CASE(lease_and_aborted_prepare),
+    CASE(lease_and_split),
+    CASE(lease_and_reset),
+    CASE(lease_of_a_dead_holder),
+    CASE(lease_of_a_hung_holder),
+    CASE(lease_of_a_busy_table),
+    {},
+};
