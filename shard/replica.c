@@ -398,6 +398,7 @@ static struct status *open_locked(struct fiber *f, struct shard_server *s, uint6
     list_head_init(&r->report_link);
     cond_init(&r->applied);
     cond_init(&r->grants.revoked);
+    cond_init(&r->held.changed);
     follower_init(r);
     r->fsm = (struct group_fsm){.apply = fsm_apply,
                                 .applied = fsm_applied,
@@ -549,6 +550,7 @@ struct status *replica_close(struct fiber *f, struct replica *r, bool destroy)
     replica_end_part(r);
     cond_broadcast(&r->applied);
     cond_broadcast(&r->closed.answered);
+    cond_broadcast(&r->held.changed);
     fiber_mask(f);
     while (r->users != 0) {
         status_consume(cond_wait(f, &s->quiet));

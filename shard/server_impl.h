@@ -61,6 +61,7 @@ struct held_leases { /* read/lease_asks.c and read/lease_reads.c */
         uint64_t feed, asked_ns, until_ns;
     } lease;
     uint64_t reads, interval_ns, paused_until_ns;
+    struct cond changed; /* the interval, or the replica closes */
     uint32_t leader_cpu_us;
     bool is_renewing;
 };

@@ -6,17 +6,16 @@
 
 enum {
     TABLES_MAX = 256,
-    /* A table is in use if it is read so often within IN_USE_MS. That is more often than a lease is
-     * renewed, so a lease saves calls. Between regions it is the waits that count. */
-    IN_USE_READS = 32,
-    DISTANT_IN_USE_READS = 8,
+    IN_USE_READS = 8, /* A table is in use if it is read so often within IN_USE_MS. */
     IN_USE_MS = 2000,
     REFERENCE_IN_USE_MS = 30000, /* A reference table is so for this long after each read. */
-    ASKS_A_LEASE = 4,
+    /* Requests leave at multiples of an interval, which is the longest one halved some times. So those of all shards
+     * to one node share a message. */
+    INTERVAL_MAX_MS = 400,
     INTERVAL_MIN_MS = 10,
-    FIRST_INTERVAL_MS = 80,
+    FIRST_INTERVAL_MS = INTERVAL_MAX_MS / 4,
+    INTERVAL_PERCENT = 40, /* of a lease, at most */
     ANSWER_MS = 2000,
-    REFUSED_MS = 500,
     CLOCK_RATE_MARGIN = 50, /* Two clocks differ by a fiftieth at most. */
 };
 
@@ -50,7 +49,12 @@ static void take_reply(struct replica *r, const Sherd__V1__LeaseReply *reply, ui
         r->held.lease.until_ns = until_ns;
     }
     r->held.leader_cpu_us = reply->cpu_us;
-    r->held.interval_ns = reply->duration_ns / ASKS_A_LEASE;
+    r->held.interval_ns = ms_to_ns(INTERVAL_MAX_MS);
+    while (r->held.interval_ns > reply->duration_ns / 100 * INTERVAL_PERCENT &&
+           r->held.interval_ns / 2 >= ms_to_ns(INTERVAL_MIN_MS)) {
+        r->held.interval_ns /= 2;
+    }
+    cond_broadcast(&r->held.changed);
 }
 
 static Sherd__V1__WantedTable *describe(struct arena *a, struct held_table *t, uint64_t now)
@@ -88,7 +92,7 @@ static void ask(struct fiber *f, struct replica *r)
     if (status_consume(
             rpc_call(f, r->server->o.rpc, leader, RPC_SHARD_LEASE, &q, a, (void **)&reply)) ||
         reply->feed == 0) {
-        r->held.interval_ns = ms_to_ns(REFUSED_MS); /* Reads go to the leader meanwhile. */
+        r->held.interval_ns = ms_to_ns(INTERVAL_MAX_MS); /* Reads go to the leader meanwhile. */
     } else {
         take_reply(r, reply, sent_ns);
     }
@@ -129,6 +133,15 @@ static bool sweep_tables(struct replica *r)
     return is_any_wanted;
 }
 
+/* A reply may shorten the interval meanwhile. */
+static void await_next_turn(struct fiber *f, struct replica *r)
+{
+    uint64_t began_ns = now_ns(r);
+    do {
+        fiber_set_deadline(f, ((began_ns / r->held.interval_ns) + 1) * r->held.interval_ns);
+    } while (!status_consume(cond_wait(f, &r->held.changed)) && leases_is_following(r));
+}
+
 static void renew(struct fiber *f, struct shard_server *s, void *arg)
 {
     struct replica *r = arg;
@@ -141,10 +154,7 @@ static void renew(struct fiber *f, struct shard_server *s, void *arg)
         list_push_back(&asks, &x->link);
         replica_enter(r);
         server_spawn(s, ask_fiber, x);
-        uint64_t least_ns = ms_to_ns(INTERVAL_MIN_MS);
-        fiber_set_deadline(
-            f, now_ns(r) + (r->held.interval_ns > least_ns ? r->held.interval_ns : least_ns));
-        (void)status_consume(cond_wait(f, &r->closed.answered)); /* Closing the replica wakes it. */
+        await_next_turn(f, r);
     }
     while (!list_is_empty(&asks)) { /* They must not hold up a replica that closes. */
         struct asking *x = LIST_ITEM(list_pop_front(&asks), struct asking, link);
@@ -155,14 +165,6 @@ static void renew(struct fiber *f, struct shard_server *s, void *arg)
     }
     r->held.is_renewing = false;
     replica_leave(r);
-}
-
-static unsigned reads_in_use(const struct shard_server *s)
-{
-    if (nodes_span_regions(s->o.meta)) {
-        return DISTANT_IN_USE_READS;
-    }
-    return s->o.lease_reads != 0 ? s->o.lease_reads : IN_USE_READS;
 }
 
 void leases_note_reads(struct replica *r, uint32_t table_id, struct table_reads reads)
@@ -181,7 +183,6 @@ void leases_note_reads(struct replica *r, uint32_t table_id, struct table_reads 
     if (t->reads == 0 || now - t->read_ns > ms_to_ns(IN_USE_MS)) {
         t->read_ns = now;
         t->reads = 0;
-        t->reads_in_use = reads_in_use(r->server);
     }
     uint64_t until_ns = now + ms_to_ns(reads.is_reference ? REFERENCE_IN_USE_MS : IN_USE_MS);
     t->reads += reads.count;
@@ -190,7 +191,8 @@ void leases_note_reads(struct replica *r, uint32_t table_id, struct table_reads 
     } else {
         t->unreported_reads += reads.count;
     }
-    if (t->reads >= t->reads_in_use || reads.is_reference) {
+    uint32_t enough = r->server->o.lease_reads != 0 ? r->server->o.lease_reads : IN_USE_READS;
+    if (t->reads >= enough || reads.is_reference) {
         t->wanted_until_ns = until_ns;
         if (!r->held.is_renewing) {
             r->held.is_renewing = true;

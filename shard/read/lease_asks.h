@@ -12,7 +12,7 @@
 
 struct held_table {
     uint32_t table_id;
-    uint64_t reads, reads_in_use; /* since read_ns; how many are enough */
+    uint64_t reads; /* since read_ns */
     uint64_t read_ns, wanted_until_ns;
     uint64_t quiet_wanted_until_ns;
     uint64_t unreported_reads; /* WantedTable.reads */

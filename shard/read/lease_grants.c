@@ -15,6 +15,8 @@
 #include "metadata/placement.h"
 #include "replication/lease_loan.h"
 
+#include <math.h>
+
 #define UPDATE(kind) SHERD__V1__LEASE_UPDATE_KIND__LEASE_UPDATE_##kind
 
 enum {
@@ -29,7 +31,9 @@ enum {
 };
 
 /* What is left of the counts of reads and writes at the holder's next request. */
-constexpr double FADING = 0.875;
+constexpr double FADING = 0.97;
+/* Neither count is left far above the other, so that a burst is soon forgotten. */
+constexpr double LEAD_MAX = 4;
 
 enum lease_kind : uint8_t { LEASE_NONE, LEASE_BESIDE_WRITERS, LEASE_QUIET };
 
@@ -284,6 +288,8 @@ static enum lease_kind choose_kind(const struct replica *r, struct watched_table
     g->reads = (g->reads * FADING) + (double)wanted->reads;
     g->writes = (g->writes * FADING) + (double)(t->writers - g->writers_seen);
     g->writers_seen = t->writers;
+    g->reads = fmin(g->reads, LEAD_MAX * (g->writes + LEAD_MAX));
+    g->writes = fmin(g->writes, LEAD_MAX * (g->reads + LEAD_MAX));
     if ((wanted->needs_quiet || !is_holder_near) && (present == LEASE_QUIET || is_quiet(r, t))) {
         return LEASE_QUIET;
     }

@@ -35,8 +35,8 @@ struct shard_server_options {
     size_t workspace_max_bytes; /* 0 = 64 MB: 54000 beyond */
     uint32_t locks_max;         /* of a transaction in a shard; 0 = 2000000: 53200 beyond */
     uint32_t ahead_rows;        /* that a worker reads at a time for a long scan; 0 = 4096 */
-    uint32_t lease_quiet_ms;    /* a table gets read leases if it is not written for so long; 0 = 2000 */
-    uint32_t lease_reads;       /* and if a follower in one region reads it so often in 2 s; 0 = 32 */
+    uint32_t lease_quiet_ms;    /* a table is quiet if it is not written for so long; 0 = 2000 */
+    uint32_t lease_reads;       /* a follower asks for a table that it reads so often in 2 s; 0 = 8 */
     int turn_rows;      /* that a scan takes in one turn, for tests of short pages; 0 = by cost */
     int segment_keys;   /* of a segment of the column cache, at most; 0 = 1024 */
     size_t cache_bytes; /* of that cache, until shard_server_limit_cache() */
