@@ -41,6 +41,7 @@
 #include "session/tenant/quota.h"
 #include "session/tenant/tenant.h"
 #include "standby/roles.h"
+#include "stats/read_places.h"
 #include "stats/stats.h"
 #include "stats/tenant_usage.h"
 #include "stream/upkeep.h"
@@ -217,6 +218,7 @@ struct status *router_create(struct fiber *f, const struct router_options *o, st
     tenant_metrics_start(r);
     plan_alert_start(r);
     forward_register_metrics();
+    read_places_register_metrics();
     guests_start(r);
     r->shared->at[loop_index(r->loop)] = r;
     if (router_is_first(r)) {

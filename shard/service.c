@@ -20,6 +20,7 @@
 #include "base/loop/time_use.h"
 #include "placement/merge.h"
 #include "read/sample.h"
+#include "read/unchecked.h"
 #include "sql/fragment_table.h"
 #include "standby/pair.h"
 #include "storage/patch.h"
@@ -127,6 +128,9 @@ static struct status *take_snapshot(struct fiber *f, struct part *p, struct aren
 static struct status *run_read(struct fiber *f, struct part *p, struct arena *a,
                                const Sherd__V1__ReadRequest *q, Sherd__V1__ReadReply *r)
 {
+    if (read_is_unchecked(q)) {
+        return read_unchecked(f, p, a, q, r);
+    }
     Sherd__V1__ReadRequest copy;
     if (q->takes_snapshot) {
         copy = *q;

@@ -571,7 +571,8 @@
       C(running_ms, FLOAT8) C(cpu_queue_ms, FLOAT8) C(admission_ms, FLOAT8) C(lock_ms, FLOAT8) \
       C(reservation_ms, FLOAT8) C(round_trip_ms, FLOAT8) C(no_reply_ms, FLOAT8) C(disk_ms, FLOAT8) \
       C(commit_ms, FLOAT8) C(retry_ms, FLOAT8) C(client_ms, FLOAT8) C(sleep_ms, FLOAT8) \
-      C(other_ms, FLOAT8) C(blocker_pid, INT4) C(round_trips, JSON)) \
+      C(other_ms, FLOAT8) C(blocker_pid, INT4) C(round_trips, JSON) C(reads, INT8) \
+      C(local_reads, INT8) C(remote_reads, JSON)) \
     T(pg_catalog, sherd_plans, 13985, 'v', sherd_plans, \
       C(userid, OID) C(dbid, OID) C(toplevel, BOOL) C(queryid, INT8) C(query, TEXT) C(cause, TEXT) \
       C(since, TIMESTAMPTZ) C(planid, INT8) C(in_use, BOOL) C(is_pinned, BOOL) \

@@ -27,6 +27,7 @@
 #include "exec/read/spans.h"
 #include "exec/trigger/triggers.h"
 #include "catalog/definition.h"
+#include "stats/read_places.h"
 
 #include <math.h>
 #include <stdio.h>
@@ -1050,9 +1051,32 @@ static void serialization(struct explain *x, struct explain_item *query)
     explain_show(item, "Serialization: %soutput=%.0fkB  format=%s", time, kb, format);
 }
 
-static void calls(const struct txn_stats *s, struct explain_item *query)
+/* A cluster of one node has nothing to say here. */
+static void places(struct explain *x, const struct txn_stats *s, struct explain_item *query)
+{
+    uint64_t nodes[2];
+    if (s->reads == 0 ||
+        (s->reads == s->local_reads && shard_map_nodes(router_meta(x->r->x->env.router), nodes, 2) < 2)) {
+        return;
+    }
+    struct read_places all = read_places_of(s);
+    struct explain_item *item = explain_group(query, EXPLAIN_OBJECT, "Local Reads");
+    const char *reasons = "";
+    for (int i = 0; i < READ_PLACES; i++) {
+        explain_number(item, read_place_names[i], 0, (double)all.counts[i]);
+        if (i != READ_LOCAL && all.counts[i] != 0) {
+            reasons = arena_printf(x->a, "%s %s=%llu", reasons[0] != '\0' ? reasons : ", remote:",
+                                   read_place_names[i], (unsigned long long)all.counts[i]);
+        }
+    }
+    explain_show(item, "Local Reads: %llu of %llu%s", (unsigned long long)s->local_reads,
+                 (unsigned long long)s->reads, reasons);
+}
+
+static void calls(struct explain *x, const struct txn_stats *s, struct explain_item *query)
 {
     explain_count(query, "Keys Read in Shards", s->scanned);
+    places(x, s, query);
     struct explain_item *item = explain_group(query, EXPLAIN_OBJECT, "Transaction");
     explain_number(item, "Reads", 0, (double)s->reads);
     explain_number(item, "Writes", 0, (double)s->writes);
@@ -1106,7 +1130,7 @@ void explain_query(struct explain *x, struct explain_item *query)
             serialization(x, query);
         }
         if (txn_stats(x->r->x->txn) != NULL) {
-            calls(txn_stats(x->r->x->txn), query);
+            calls(x, txn_stats(x->r->x->txn), query);
         }
         if (x->o->summary) {
             time_parts(&x->time, query);

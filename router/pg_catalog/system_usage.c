@@ -148,6 +148,22 @@ static const char *trips_as_json(struct arena *a, const struct time_use *time)
     return arena_printf(a, "{%s}", text);
 }
 
+static void put_reads(struct row_maker *m, struct read_places reads)
+{
+    const char *reasons = "";
+    uint64_t total = 0;
+    for (int i = 0; i < READ_PLACES; i++) {
+        total += reads.counts[i];
+        if (i != READ_LOCAL && reads.counts[i] != 0) {
+            reasons = arena_printf(m->a, "%s%s\"%s\": %llu", reasons, reasons[0] != '\0' ? ", " : "",
+                                   read_place_names[i], (unsigned long long)reads.counts[i]);
+        }
+    }
+    put_int(m, (int64_t)total);
+    put_int(m, (int64_t)reads.counts[READ_LOCAL]);
+    put_datum(m, datum_bytes(slice_str(arena_printf(m->a, "{%s}", reasons))));
+}
+
 FILL(sherd_statement_times)
 {
     struct row_maker m;
@@ -173,6 +189,7 @@ FILL(sherd_statement_times)
         }
         put_datum(&m, time.blocker != 0 ? datum_int(time.blocker) : DATUM_NULL);
         put_datum(&m, datum_bytes(slice_str(trips_as_json(m.a, &time))));
+        put_reads(&m, usage_reads(v));
         row_end(&m);
     }
     return NULL;

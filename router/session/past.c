@@ -203,6 +203,7 @@ struct status *past_choose(struct session *s, struct txn_options *o)
         o->as_of = wanted > promoted ? wanted : promoted;
     }
     o->may_follow = o->as_of != 0;
+    o->checks_rows &= !v->is_past; /* T8 would take a time in the future for the present. */
     o->read_only |= o->as_of != 0;
     return NULL;
 }

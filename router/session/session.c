@@ -14,6 +14,7 @@
 #include "metadata/rule_set.h"
 #include "session/forward/forward.h"
 #include "session/forward/guest.h"
+#include "session/observe/watch.h"
 #include "session/retry/blocked.h"
 #include "session/retry/progress.h"
 #include "session/routine/routine_frame.h"
@@ -659,6 +660,7 @@ void session_drop_txn(struct fiber *f, struct session *s)
     }
     if (s->txn != NULL) {
         struct txn *t = s->txn;
+        watch_txn_ends(s);
         s->txn = NULL;
         txn_rollback(f, t);
     }
@@ -687,6 +689,7 @@ static struct status *commit_step(struct fiber *f, struct attempt *a)
     }
     s->identity.takes_rights = false;
     progress_txn_ends(s);
+    watch_txn_ends(s);
     s->txn = NULL;
     s->schema = NULL;
     catalog_snapshot_end(s);

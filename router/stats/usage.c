@@ -2,6 +2,7 @@
 #include "usage.h"
 
 #include "base/mem.h"
+#include "base/scoped.h"
 #include "plan_history.h"
 #include "redact.h"
 #include "router_shared.h"
@@ -22,6 +23,7 @@ struct statement {
     uint64_t calls_seen; /* when it was last spared */
     struct plan_history plans;
     struct time_use time;
+    struct read_places reads;
 };
 
 struct counted { /* a table, an index or a database */
@@ -157,10 +159,42 @@ void usage_add_time(Sherd__V1__StatementUsage *v, const struct time_use *time)
     time_use_add(&CONTAINER_OF(v, struct statement, v)->time, time);
 }
 
-static ProtobufCBinaryData packed_time(struct arena *a, const struct time_use *time)
+void usage_add_reads(Sherd__V1__StatementUsage *v, const struct read_places *reads)
 {
+    read_places_add(&CONTAINER_OF(v, struct statement, v)->reads, reads);
+}
+
+/* The counts of reads precede the parts of the time. Each looks like an unknown part of 0 ns, which every release passes over.
+ * Its key is READS_KEY + count * PLACES_MAX + place. */
+enum { READS_KEY = 128, PLACES_MAX = 16 };
+static_assert((int)READ_PLACES <= (int)PLACES_MAX);
+
+static ProtobufCBinaryData packed(struct arena *a, const struct time_use *time,
+                                  const struct read_places *reads)
+{
+    SCOPED_BUF(bytes);
+    for (unsigned i = 0; i < READ_PLACES; i++) {
+        if (reads->counts[i] != 0) {
+            buf_put_varint(&bytes, READS_KEY + (reads->counts[i] * PLACES_MAX) + i);
+            buf_put_varint(&bytes, 0);
+        }
+    }
     uint8_t room[TIME_PACKED_MAX];
-    return pb_bytes(arena_copy(a, time_use_pack(time, room)));
+    buf_put_slice(&bytes, time_use_pack(time, room));
+    return pb_bytes(arena_copy(a, buf_slice(&bytes)));
+}
+
+struct read_places usage_reads(const Sherd__V1__StatementUsage *v)
+{
+    struct read_places reads = {};
+    struct reader r;
+    reader_init(&r, pb_slice(v->time_use));
+    for (uint64_t key = read_varint(&r); key >= READS_KEY && reader_ok(&r); key = read_varint(&r)) {
+        uint64_t place = (key - READS_KEY) % PLACES_MAX;
+        reads.counts[place < READ_PLACES ? place : REMOTE_OTHER] += (key - READS_KEY) / PLACES_MAX;
+        (void)read_varint(&r);
+    }
+    return reads;
 }
 
 struct time_use usage_time(const Sherd__V1__StatementUsage *v)
@@ -174,7 +208,9 @@ void usage_sum(struct arena *a, Sherd__V1__StatementUsage *sum,
 {
     struct time_use time = usage_time(sum), more_time = usage_time(more);
     time_use_add(&time, &more_time);
-    sum->time_use = packed_time(a, &time);
+    struct read_places reads = usage_reads(sum), more_reads = usage_reads(more);
+    read_places_add(&reads, &more_reads);
+    sum->time_use = packed(a, &time, &reads);
     sum->calls += more->calls;
     sum->rows += more->rows;
     sum->total_us += more->total_us;
@@ -202,8 +238,9 @@ static void statements_tell(struct usage *u, struct arena *a, Sherd__V1__Observe
     LIST_FOREACH(it, &u->ring)
     {
         Sherd__V1__StatementUsage *v = ARENA_NEW(a, Sherd__V1__StatementUsage);
-        *v = LIST_ITEM(it, struct statement, link)->v;
-        v->time_use = packed_time(a, &LIST_ITEM(it, struct statement, link)->time);
+        const struct statement *e = LIST_ITEM(it, struct statement, link);
+        *v = e->v;
+        v->time_use = packed(a, &e->time, &e->reads);
         v->query = arena_strdup(a, v->query);
         v->search_path = arena_strdup(a, v->search_path != NULL ? v->search_path : "");
         uint32_t *types = ARENA_ARRAY(a, uint32_t, v->n_types + 1);

@@ -5,6 +5,7 @@
 #ifndef ROUTER_OBSERVE_USAGE_H
 #define ROUTER_OBSERVE_USAGE_H
 
+#include "read_places.h"
 #include "router/env.h"
 #include "router_internal.h"
 
@@ -46,6 +47,9 @@ Sherd__V1__StatementUsage *usage_add(struct usage *u, const struct usage_key *k,
 void usage_add_time(Sherd__V1__StatementUsage *v, const struct time_use *time);
 /* The parts of an entry that a node has sent. A nested statement has only TIME_OTHER. */
 struct time_use usage_time(const Sherd__V1__StatementUsage *v);
+void usage_add_reads(Sherd__V1__StatementUsage *v, const struct read_places *reads);
+/* Those of an entry that a node has sent. A nested statement has none. */
+struct read_places usage_reads(const Sherd__V1__StatementUsage *v);
 /* Adds the calls of such an entry to those of another. */
 void usage_sum(struct arena *a, Sherd__V1__StatementUsage *sum,
                const Sherd__V1__StatementUsage *more);

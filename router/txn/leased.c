@@ -7,6 +7,7 @@
 #include "base/scoped.h"
 #include "runs.h"
 #include "sql/fragment_join.h"
+#include "stats/read_places.h"
 
 #include "sherd/v1/lease.pb-c.h"
 
@@ -244,8 +245,11 @@ Sherd__V1__ReadReply *leased_read(struct fiber *f, struct scan *sc, struct scan_
 {
     struct txn *t = sc->t;
     const struct shard_info *s = shard_map_by_id(t->router->meta, p->shard_id);
-    if (t->options.as_of != 0 || !is_followed_here(t->router, s)) {
-        t->stats.local_reads += s != NULL && s->leader_hint == t->router->node_id;
+    if (!is_followed_here(t->router, s) || (t->options.as_of != 0 && !t->options.may_follow)) {
+        read_places_count(&t->stats, !scan_has_replica_here(t->router, s) ? READ_NO_REPLICA
+                                     : s->leader_hint == t->router->node_id
+                                         ? READ_LOCAL
+                                         : (enum read_place)REMOTE_OTHER);
         return NULL;
     }
     struct lease_need need = {0};
@@ -254,11 +258,11 @@ Sherd__V1__ReadReply *leased_read(struct fiber *f, struct scan *sc, struct scan_
         probe(f, t->router, p->shard_id, &need);
     }
     Sherd__V1__ReadReply *reply = NULL;
-    if (why == REMOTE_NO_LEASE && need.slot->is_leased && !sc->takes_snapshot) {
+    if (why == REMOTE_NO_LEASE && need.slot->is_leased && !sc->takes_snapshot &&
+        !scan_needs_past_check(sc)) {
         reply = read_here(f, sc, p, &need, is_recorded, &why);
     }
-    t->stats.reads += reply != NULL;
-    (*(reply != NULL ? &t->stats.local_reads : &t->stats.remote_reads[why]))++;
+    read_places_count(&t->stats, reply != NULL ? READ_LOCAL : (enum read_place)why);
     return reply;
 }
 

@@ -89,6 +89,12 @@ struct status *scan_part_fetch(struct fiber *f, struct scan *sc,
 bool scan_has_rows_at_hand(const struct scan *sc);
 /* Whether the shards return rows as they find them, and neither sort nor aggregate them. */
 bool scan_gives_rows(const struct scan *sc);
+/* s may be NULL. */
+bool scan_has_replica_here(const struct router *r, const struct shard_info *s);
+/* Whether T4 has to be checked before the scan's next page is read in the past, unless its timestamp is closed. */
+bool scan_needs_past_check(const struct scan *sc);
+/* Whether the contents of rows may have caused this error of a read. */
+bool scan_error_tells_of_rows(const struct status *st);
 /* The request refers to the encoded fragment in the buffer. */
 void scan_fill_fragment(struct scan *sc, struct scan_part *p, struct buf *out,
                         Sherd__V1__ReadRequest *q);

@@ -4,6 +4,7 @@
 #include "base/buggify.h"
 #include "base/cpu.h"
 #include "cache_use.h"
+#include "historical.h"
 
 #define FRAGMENT_BYTES_USUAL 512
 #define LARGE_PAGE_VALUES 49152 /* after the first, or where the request itself is large */
@@ -35,6 +36,26 @@ bool scan_has_rows_at_hand(const struct scan *sc)
 bool scan_gives_rows(const struct scan *sc)
 {
     return sc->fr.nsort == 0 && sc->fr.naggs == 0 && sc->fr.ngroups == 0;
+}
+
+bool scan_has_replica_here(const struct router *r, const struct shard_info *s)
+{
+    bool is_here = false;
+    for (size_t i = 0; s != NULL && i < s->replica_count; i++) {
+        is_here |= s->replicas[i].node_id == r->node_id;
+    }
+    return is_here;
+}
+
+bool scan_needs_past_check(const struct scan *sc)
+{
+    return historical_is_unchecked(sc->t) && !sc->is_latest && !sc->t->used_latest;
+}
+
+bool scan_error_tells_of_rows(const struct status *st)
+{
+    return st->code == STATUS_INVALID || st->code == STATUS_CONSTRAINT ||
+           st->code == STATUS_LIMIT || st->code == STATUS_UNSUPPORTED;
 }
 
 /* What of the fragment is for this part and page: of very many spans only the next ones travel. */
@@ -83,7 +104,7 @@ void scan_fill_read(struct scan *sc, struct scan_part *p, struct buf *bytes,
                     Sherd__V1__ReadRequest *q)
 {
     if (sc->is_latest) {
-        q->ts = 0; /* The leader chooses it (R2). */
+        q->ts = sc->t->options.as_of; /* With 0 the shard chooses it (R2). */
     } else {
         q->ts = sc->is_current ? sc->current_ts : sc->snapshot != 0 ? sc->snapshot : sc->t->start;
         q->current = sc->is_current;
@@ -101,6 +122,10 @@ void scan_fill_read(struct scan *sc, struct scan_part *p, struct buf *bytes,
     scan_fill_fragment(sc, p, bytes, q);
     q->passes_commits = sc->fr.is_claimed && sc->fr.joins == NULL && sc->t->options.passes_commits;
     q->may_check_rows = sc->is_latest && sc->fr.is_lookup && sc->t->options.checks_rows;
+    if (sc->t->options.may_follow && !sc->is_current) {
+        q->unrecorded = true; /* By this a follower tells it from a present read. */
+        q->takes_snapshot = q->may_check_rows = sc->is_latest; /* T8 */
+    }
 }
 
 void scan_part_advance(const struct scan *sc, struct scan_part *p, const Sherd__V1__ReadReply *page)

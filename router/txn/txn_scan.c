@@ -38,6 +38,7 @@
 #include "base/turn.h"
 #include "cache_use.h"
 #include "early_read.h"
+#include "historical.h"
 #include "leased.h"
 #include "metadata/catalog.h"
 #include "old_keys.h"
@@ -159,6 +160,7 @@ static struct status *take_snapshot(struct fiber *f, struct scan *sc)
         return status_new(CONFLICT, "a second read after one without a snapshot");
     }
     TRY(sc->snapshot == 0 ? txn_snapshot(f, t) : NULL);
+    t->single_scan &= t->options.as_of == 0; /* Whatever reads after this one may not use T8. */
     uint64_t snapshot = sc->snapshot != 0 ? sc->snapshot : t->start;
     if (snapshot < sc->fr.usable_from && sc->fr.usable_from != INDEX_USABLE_BY_MAKER &&
         !sc->is_current) {
@@ -268,41 +270,12 @@ static struct status *name_table(const struct scan *sc, struct status *st)
     return st;
 }
 
-/* Reads in the past that may be served by the replica on this node, whoever leads. False: it
- * cannot, or there is none; the leader is to be asked. */
-static bool read_here(struct fiber *f, struct scan *sc, struct scan_part *p,
-                      Sherd__V1__ReadRequest *q, Sherd__V1__ReadReply **out, struct status **out_st)
-{
-    struct txn *t = sc->t;
-    const struct shard_info *s = shard_map_by_id(t->router->meta, p->shard_id);
-    if (t->options.as_of == 0 || !t->options.may_follow || s == NULL) {
-        return false;
-    }
-    bool is_here = false;
-    for (size_t i = 0; i < s->replica_count; i++) {
-        is_here |= s->replicas[i].node_id == t->router->node_id;
-    }
-    if (!is_here) {
-        return false;
-    }
-    q->follower = true;
-    struct status *st = rpc_call(f, t->router->rpc, t->router->node_id, RPC_SHARD_READ, q,
-                                 p->page_arena, (void **)out);
-    q->follower = false;
-    if (status_is(st, STATUS_NOT_LEADER) || status_is(st, STATUS_UNAVAILABLE)) {
-        status_free(st);
-        return false;
-    }
-    *out_st = st;
-    return true;
-}
-
 /* Who has used two pages will probably want the third. */
 static void ask_early(struct fiber *f, struct scan *sc, struct scan_part *p)
 {
     struct txn *t = sc->t;
     if (p->is_done || ++p->pages < 2 || sc->rows_left >= 0 || sc->pace != 0 || sc->fr.change != NULL ||
-        t->options.may_follow || p->is_leased || wants_workspace(sc, txn_part_find(t, p->shard_id))) {
+        p->is_leased || wants_workspace(sc, txn_part_find(t, p->shard_id))) {
         return;
     }
     const struct shard_info *s = shard_map_by_id(t->router->meta, p->shard_id);
@@ -341,14 +314,20 @@ static void take_page(struct scan *sc, struct scan_part *p, Sherd__V1__ReadReply
     p->page = reply;
 }
 
-static bool fetch_leased(struct fiber *f, struct scan *sc, struct scan_part *p)
+static struct status *fetch_here(struct fiber *f, struct scan *sc, struct scan_part *p)
 {
-    Sherd__V1__ReadReply *reply = leased_read(f, sc, p, wants_workspace(sc, NULL));
+    Sherd__V1__ReadReply *reply = NULL;
+    bool is_recorded = wants_workspace(sc, NULL);
+    if (sc->t->options.may_follow && !is_recorded) {
+        TRY(historical_read_here(f, sc, p, &reply));
+    } else {
+        reply = leased_read(f, sc, p, is_recorded);
+    }
+    p->is_leased = reply != NULL;
     if (reply != NULL) {
-        p->is_leased = true;
         take_page(sc, p, reply);
     }
-    return reply != NULL;
+    return NULL;
 }
 
 static struct status *fetch_read(struct fiber *f, struct scan *sc, struct scan_part *p)
@@ -356,8 +335,8 @@ static struct status *fetch_read(struct fiber *f, struct scan *sc, struct scan_p
     struct txn *t = sc->t;
     TRY(txn_send_held(f, t, false));
     TRY(txn_check_moved(f, t, sc->fr.lock != LOCK_NONE));
-    p->is_leased = false;
-    if (fetch_leased(f, sc, p)) {
+    TRY(fetch_here(f, sc, p));
+    if (p->is_leased) {
         return NULL;
     }
     Sherd__V1__ReadRequest q = SHERD__V1__READ_REQUEST__INIT;
@@ -388,19 +367,13 @@ static struct status *fetch_read(struct fiber *f, struct scan *sc, struct scan_p
         txn_reserve_page(f, t, &sc->reserving, sc->window.page_bytes == 0, &q);
         q.may_defer = is_first_contact && leased_may_defer(sc, &q);
     }
-    t->stats.reads++;
-    Sherd__V1__ReadReply *reply = NULL;
+    t->stats.rpcs++;
+    Sherd__V1__ReadReply *reply = early_read_take(f, sc->early, &q, &p->page_arena);
     struct status *st = NULL;
-    bool is_served = read_here(f, sc, p, &q, &reply, &st);
-    if (!is_served) {
-        st = txn_check_past(f, t);
-    }
-    if (!is_served && st == NULL) {
-        t->stats.rpcs++;
-        reply = early_read_take(f, sc->early, &q, &p->page_arena);
-        st = reply != NULL ? NULL
-                           : txn_call(f, t, p->shard_id, RPC_SHARD_READ, &q, true, p->page_arena,
-                                      (void **)&reply);
+    if (reply == NULL && t->options.as_of != 0) {
+        st = historical_call(f, sc, &q, p->page_arena, &reply);
+    } else if (reply == NULL) {
+        st = txn_call(f, t, p->shard_id, RPC_SHARD_READ, &q, true, p->page_arena, (void **)&reply);
     }
     if (st == NULL && q.may_defer && reply->handle == NULL) {
         leased_defer(sc, q, reply);
@@ -559,9 +532,7 @@ static struct status *fetch_page(struct fiber *f, struct scan *sc, struct scan_p
 static bool is_unrecorded_error(struct txn *t, uint64_t shard_id, const struct status *st)
 {
     if (t->savepoint_count == 0 || t->options.isolation != TXN_SERIALIZABLE ||
-        t->options.read_only ||
-        (st->code != STATUS_INVALID && st->code != STATUS_CONSTRAINT && st->code != STATUS_LIMIT &&
-         st->code != STATUS_UNSUPPORTED)) {
+        t->options.read_only || !scan_error_tells_of_rows(st)) {
         return false;
     }
     const struct participant *p = txn_part_find(t, shard_id);
@@ -966,16 +937,19 @@ static struct status *scan_start(struct fiber *f, struct scan *sc)
         return NULL;
     }
     /* R2: the leader looks for write locks only in the spans of the first request. */
-    sc->is_latest = is_single && t->options.implicit && t->single_scan && t->start == 0 &&
-                    t->part_count == 0 && sc->fr.nspans <= SPANS_A_PAGE &&
-                    (sc->fr.is_lookup ? sc->skip == 0 && scan_has_rows_at_hand(sc)
-                                      : sc->fr.lock == LOCK_NONE && !sc->is_pinned);
+    bool suits_latest = is_single && t->options.implicit && t->single_scan && t->part_count == 0 &&
+                        sc->fr.nspans <= SPANS_A_PAGE &&
+                        (sc->fr.is_lookup ? sc->skip == 0 && scan_has_rows_at_hand(sc)
+                                          : sc->fr.lock == LOCK_NONE && !sc->is_pinned);
+    sc->is_latest = suits_latest && t->start == 0;
     sc->takes_snapshot = !sc->is_latest && sc->rows_left != 0 && may_leave_snapshot(sc);
     if (sc->takes_snapshot) {
         t->start_above = t->router->newest_ts;
     } else if (!sc->is_latest) {
         TRY(take_snapshot(f, sc));
     }
+    sc->is_latest |= suits_latest && t->options.may_follow && t->options.checks_rows &&
+                     !sc->is_current && historical_is_unchecked(t); /* T8 */
     if (sc->is_current && sc->current_ts == 0) {
         TRY(meta_timestamp(f, t->router->meta, &sc->current_ts));
     }

@@ -15,15 +15,17 @@
  * not applied when it answered is at a higher C, or comes to nothing.
  *
  * Nothing is logged and nobody is told unasked: an idle shard stays quiet, a replica that nobody
- * reads costs nothing. While it is read a follower asks once a second, ahead of need, so that reads
- * go on for a while when the leader is gone. They wait neither for the index of a newer answer, which
- * that leader may never send, nor for the oracle if this replica is elected.
+ * reads costs nothing. While it is read a follower asks once a second, in the background, so that reads
+ * go on for a while when the leader is gone. They wait neither for an answer, nor for its index, nor for
+ * the oracle if this replica is elected. A read whose timestamp is not closed here is served like a
+ * present one.
  */
 #include "follower.h"
 
 #include "api/timestamps.h"
 #include "base/buggify.h"
 #include "base/disk/space.h"
+#include "base/mem.h"
 #include "bounds.h"
 #include "leases.h"
 
@@ -108,7 +110,7 @@ void follower_deinit(struct replica *r)
 static uint64_t reached_ts(const struct replica *r)
 {
     bool is_applied = !r->is_closing && group_applied_index(r->group) >= r->closed.index;
-    return is_applied ? r->closed.ts : r->closed.reached_ts;
+    return is_applied || bug_on(BUG_FOLLOWER_EARLY) ? r->closed.ts : r->closed.reached_ts;
 }
 
 /* Asks the leader; what it answers goes into r->closed. */
@@ -152,15 +154,32 @@ static struct status *ask_once(struct fiber *f, struct replica *r, uint64_t ts)
     return st;
 }
 
-static void ask_ahead(struct fiber *f, struct shard_server *s, void *arg)
+struct question {
+    struct replica *replica;
+    uint64_t ts;
+};
+
+static void ask_fiber(struct fiber *f, struct shard_server *, void *arg)
 {
-    (void)s;
-    struct replica *r = arg;
+    struct question *q = arg;
+    struct replica *r = q->replica;
     if (!r->is_closing && !r->closed.is_asking) {
-        status_free(
-            ask_once(f, r, 0)); /* refused: who needs it asks again, or goes to the leader */
+        status_free(ask_once(f, r, q->ts)); /* A later read asks again. */
     }
     replica_leave(r);
+    mem_free(q);
+}
+
+static void ask_ahead(struct replica *r, uint64_t ts)
+{
+    uint64_t now = loop_clock_ns(r->server->loop);
+    if (now - r->closed.asked_ns > ms_to_ns(SHARD_CLOSE_EACH_MS) && !r->closed.is_asking) {
+        struct question *q = MEM_NEW(struct question);
+        *q = (struct question){r, ts};
+        r->closed.asked_ns = now;
+        replica_enter(r);
+        server_spawn(r->server, ask_fiber, q);
+    }
 }
 
 /* Until R <= closed and what that needs is applied here. */
@@ -180,7 +199,7 @@ static struct status *reach(struct fiber *f, struct replica *r, uint64_t ts)
     uint64_t outer = fiber_deadline(f);
     fiber_set_deadline(f, outer == 0 || give_up < outer ? give_up : outer);
     struct status *st = NULL;
-    while (st == NULL && !r->is_closing && !bug_on(BUG_FOLLOWER_EARLY) && reached_ts(r) < ts) {
+    while (st == NULL && !r->is_closing && reached_ts(r) < ts) {
         st = cond_wait(f, &r->applied);
     }
     fiber_set_deadline(f, outer);
@@ -225,35 +244,37 @@ static struct status *refuse_base(struct replica *r, struct arena *a,
     return overlay_is_needed(r->state, fr) ? replica_not_leader(r) : NULL;
 }
 
+/* A depleted node may not take the entries that a closed timestamp needs. */
+static bool may_use_closed(const struct replica *r, const Sherd__V1__ReadRequest *req)
+{
+    return !r->is_closing && !r->is_diverged && !r->fsm.lacks_state && r->state->epoch != 0 &&
+           space_level() < SPACE_DEPLETED && req->ts != 0 &&
+           (req->txn == NULL || req->txn->read_only);
+}
+
 struct status *follower_read(struct fiber *f, struct replica *r, struct arena *a,
                              const Sherd__V1__ReadRequest *req, Sherd__V1__ReadReply *reply)
 {
     struct shard_server *s = r->server;
     bool is_leader = r->part != NULL;
-    if (is_leader && (req->n_leased_tables > 0 || req->ts > reached_ts(r))) {
-        return rpc_not_leader(0); /* It is asked as the leader, once the timestamp is checked. */
+    bool is_historical = req->n_leased_tables == 0 || req->unrecorded;
+    bool may_close = is_historical && may_use_closed(r, req);
+    bool is_closed = may_close && req->ts <= reached_ts(r);
+    if (is_leader && !is_closed) {
+        return rpc_not_leader(0); /* It is asked as the leader. */
     }
     if (r->state->bases != NULL) {
         TRY(refuse_base(r, a, req));
     }
-    if (req->n_leased_tables > 0) {
-        return leases_read(f, r, a, req, reply);
+    if (may_close && !is_leader) {
+        ask_ahead(r, req->ts);
     }
-    /* A depleted node may not take the entries that the read would wait for. */
-    if (r->is_diverged || space_level() >= SPACE_DEPLETED || req->ts == 0 ||
-        (req->txn != NULL && !req->txn->read_only)) {
-        return replica_not_leader(r);
-    }
-    TRY(follower_reach(f, r, req->ts));
-    if (loop_clock_ns(s->loop) - r->closed.asked_ns > ms_to_ns(SHARD_CLOSE_EACH_MS) &&
-        !r->closed.is_asking && !is_leader) {
-        r->closed.asked_ns = loop_clock_ns(s->loop);
-        replica_enter(r);
-        server_spawn(s, ask_ahead, r);
-    }
-    if (!is_leader) { /* The scheduler leaves a replica with its readers. */
+    if (is_closed && !is_leader) { /* The scheduler leaves a replica with its readers. */
         callers_count(&r->callers, s->o.node_id, false);
     }
-    metric_add(s->m_follower_reads, 1);
-    return read_shadow(f, r, a, req, reply);
+    TRY(is_closed                  ? read_shadow(f, r, a, req, reply)
+        : req->n_leased_tables > 0 ? leases_read(f, r, a, req, reply)
+                                   : replica_not_leader(r));
+    metric_add(s->m_follower_reads, is_historical);
+    return NULL;
 }

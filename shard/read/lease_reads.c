@@ -7,6 +7,7 @@
 #include "follower.h"
 #include "invalidations.h"
 #include "replication/commit_hint.h"
+#include "unchecked.h"
 
 enum {
     INVALIDATIONS_MAX = 1 << 18, /* A replica that has fallen so far behind leaves the feed. */
@@ -167,7 +168,7 @@ struct status *leases_read(struct fiber *f, struct replica *r, struct arena *a,
     }
     struct part *p = part_ref(follower_shadow(r));
     part_raise_high(p, r->state->watermark);
-    struct status *st = part_read(f, p, a, q, reply);
+    struct status *st = (read_is_unchecked(q) ? read_unchecked : part_read)(f, p, a, q, reply);
     part_unref(p);
     TRY(st);
     for (size_t i = 0; i < q->n_leased_tables && leases_is_following(r); i++) {

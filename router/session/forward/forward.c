@@ -649,7 +649,9 @@ struct status *forward_read(struct fiber *f, struct portal *p, bool *out_done)
         {.columns = pass_columns, .rows = pass_rows, .complete = sink_ignore_tag}, p};
     struct time_use before = *time_so_far(f);
     TRY(forward(f, &x, &(struct batch_sink){.sink = &to.sink}, out_done));
-    if (!*out_done) {
+    if (*out_done) {
+        watch_forwarded_read(s);
+    } else {
         discount_abandoned_run(f, s, &before);
     }
     return NULL;

@@ -22,6 +22,12 @@
 #define COUNTED_TEXT_MAX 32768   /* statements that differ only later are counted as one */
 #define DESCRIBED_STEPS_MAX 1000 /* The text of a deep plan grows with the square of its steps. */
 
+static struct read_places reads_of_txn(const struct session *s)
+{
+    const struct txn_stats *stats = s->txn != NULL ? txn_stats(s->txn) : NULL;
+    return stats != NULL ? read_places_of(stats) : (struct read_places){};
+}
+
 void watch_begin(struct session *s, struct watch *w, struct slice text)
 {
     struct session_activity *a = &s->activity;
@@ -31,6 +37,9 @@ void watch_begin(struct session *s, struct watch *w, struct slice text)
                         .began_us = a->watch != NULL ? session_wall_us(s) : a->ended_us,
                         .txn_number = a->txn_number,
                         .rows_read_before = tenant_rows_total(s)};
+    if (w->outer == NULL) {
+        w->seen = reads_of_txn(s);
+    }
     a->watch = w;
     if (s->values.logged_wait_ms != 0) {
         lock_waits_watch(s->router);
@@ -262,6 +271,44 @@ void direct_read_audit(struct session *s)
     }
 }
 
+/* ---- reads ---- */
+
+/* NULL if no statement is running. */
+static struct watch *outermost(const struct session *s)
+{
+    struct watch *w = s->activity.watch;
+    while (w != NULL && w->outer != NULL) {
+        w = w->outer;
+    }
+    return w;
+}
+
+static void collect_reads(const struct session *s, struct watch *w)
+{
+    struct read_places now = reads_of_txn(s);
+    for (int i = 0; i < READ_PLACES; i++) {
+        w->reads.counts[i] += now.counts[i] > w->seen.counts[i] ? now.counts[i] - w->seen.counts[i] : 0;
+    }
+    w->seen = (struct read_places){};
+}
+
+void watch_txn_ends(struct session *s)
+{
+    struct watch *w = outermost(s);
+    if (w != NULL) {
+        collect_reads(s, w);
+    }
+}
+
+void watch_forwarded_read(struct session *s)
+{
+    struct watch *w = outermost(s);
+    read_places_count(NULL, READ_FORWARDED);
+    if (w != NULL) {
+        w->reads.counts[READ_FORWARDED]++;
+    }
+}
+
 /* ---- the end ---- */
 
 static Sherd__V1__StatementUsage *usage_of(struct session *s, const struct watch *w)
@@ -359,6 +406,7 @@ static void count(struct session *s, const struct watch *w)
     v->total_us += us;
     if (w->time != NULL) {
         usage_add_time(v, w->time);
+        usage_add_reads(v, &w->reads);
     }
     v->squares += (double)us * (double)us;
     v->min_us = us < v->min_us ? us : v->min_us;
@@ -378,6 +426,7 @@ struct status *watch_end(struct session *s, struct status *st)
     w->duration_us = a->ended_us > w->began_us ? (uint64_t)(a->ended_us - w->began_us) : 0;
     if (w->outer == NULL) {
         w->time = time_so_far(fiber_current());
+        collect_reads(s, w);
         usage_latency(s->router->usage, w->latency, w->duration_us);
         session_hooks(s)->statement_took(s->router, w->duration_us);
         count_contention(s, w, st);

@@ -34,6 +34,8 @@ struct watch {
     int64_t began_us;
     uint64_t duration_us, txn_number, rows, query_id;
     uint64_t rows_read_before; /* by the session */
+    struct read_places reads;  /* unless it is nested */
+    struct read_places seen;   /* of the open transaction: what `reads` has, or earlier statements had */
     uint32_t values;           /* a hash of its parameters */
     enum watch_event event;
     enum latency latency;
@@ -54,6 +56,10 @@ void watch_portal(const struct portal *p);
 void watch_portal_ran(const struct portal *p);
 /* It is about to use the plan's tables. An error: the audit log refuses it. */
 struct status *watch_tables(struct session *s, const struct plan *p) STATUS_MUST_CHECK;
+/* The session is about to let go of its transaction. */
+void watch_txn_ends(struct session *s);
+/* Another node has run its query. */
+void watch_forwarded_read(struct session *s);
 /* Returns st. */
 struct status *watch_end(struct session *s, struct status *st) STATUS_MUST_CHECK;
 /* A text that has not come to run; p is NULL unless it has been parsed. Returns st. */

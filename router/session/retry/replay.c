@@ -48,6 +48,7 @@
 
 #include "conflict_report.h"
 #include "replay_cursors.h"
+#include "session/observe/watch.h"
 #include "session/routine/inner.h"
 #include "session/savepoint.h"
 #include "txn/runs.h"
@@ -732,6 +733,7 @@ static void look_for_loss(struct fiber *f, struct session *s, bool has_kept)
     }
     enum txn_isolation isolation = txn_isolation(t);
     uint64_t snapshot = txn_start(t);
+    watch_txn_ends(s);
     s->txn = NULL;
     if (txn_rollback_lost(f, t)) {
         replay_lost(s, isolation == TXN_SERIALIZABLE ? TXN_REPEATABLE_READ : isolation, snapshot);

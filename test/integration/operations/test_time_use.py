@@ -11,6 +11,7 @@ import psycopg2
 from cluster import Cluster, query
 from operations.test_backup import one, refused
 from server import Server, await_that, expect, expect_text, run_cases
+from transactions.test_replay import metric
 
 POOL = ThreadPoolExecutor()
 DELAY_MS = 300
@@ -88,6 +89,35 @@ def round_trips_and_commit(c):
     expect(row["commit_ms"] > 0 and row["round_trip_ms"] > 0 and row["round_trips"][str(leader)]["count"] >= 200, str(row))
 
 
+def local_reads(c):
+    leader = c.shard_leader(one(c.connect(), "SELECT min(shard_id) FROM sherd_table_shards WHERE tablename = 't'"))
+    far = leader % 3 + 1
+    near, conn = c.connect(leader), c.connect(far)
+
+    def explained(at, sql):
+        return [line for line, in query(at, f"EXPLAIN ANALYZE {sql}") if "Local Reads" in line]
+
+    expect(explained(near, "TABLE t") == ["Local Reads: 1 of 1"], "at the leader")
+    await_that(lambda: ["Local Reads: 1 of 1"] in (explained(conn, "SELECT FROM t WHERE id = 1") for _ in range(50)), "a lease")
+    query(conn, "SET sherd.forward_calls = off")
+    series = "sherd_txn_local_reads_total", "sherd_txn_remote_reads_total"
+    before = [metric(c, name, far) for name in series]
+    query(conn, "BEGIN")
+    for _ in range(3):
+        query(conn, "SELECT id AS locked FROM t WHERE id = 1 FOR UPDATE")
+    line, = explained(conn, "SELECT FROM t WHERE id = 2")
+    query(conn, "COMMIT")
+    expect(re.fullmatch(r"Local Reads: 0 of \d+, remote: locking=\d+ same_transaction=1", line), line)
+    row = parts(near, "id AS locked")
+    expect(row["local_reads"] == 0 and row["remote_reads"] == {"locking": row["reads"]} and 1 <= row["reads"] <= 3, str(row))
+    for at in near, near, conn:
+        query(at, "SELECT id AS anywhere FROM t WHERE id = 1")
+    row = parts(near, "id AS anywhere")
+    expect(row["reads"] == 3 == row["local_reads"] + sum(row["remote_reads"].values()) and row["local_reads"] >= 2, str(row))
+    local, remote = (metric(c, name, far) - was for name, was in zip(series, before))
+    expect(before[0] > 0 and remote >= 2 and local + remote >= 3, f"{before}, then {local} local and {remote} remote reads")
+
+
 def running_and_disk(_):
     with Server(values={"sql.session_memory_mb": 16}) as s:
         conn = s.start().connect()
@@ -140,12 +170,13 @@ def failures_in_the_log(c):
     expect(re.search(" (no_reply|lock)=", line), line)  # The shard has the same deadline, and its answer may come first.
 
 
-CASES = (locks, reservation, explained_with_retry, round_trips_and_commit, running_and_disk, admission, slow_client, failures_in_the_log)
+CASES = (locks, reservation, explained_with_retry, round_trips_and_commit, local_reads, running_and_disk, admission, slow_client,
+         failures_in_the_log)
 
 
 def main():
     with Cluster() as cluster:
-        cluster.cli("shard", "balance", "off", "-p", str(cluster.port + 1))  # Two cases name the leader.
+        cluster.cli("shard", "balance", "off", "-p", str(cluster.port + 1))  # Three cases name the leader.
         query(cluster.connect(), """CREATE TABLE t (id int PRIMARY KEY, n int UNIQUE); INSERT INTO t VALUES (1, 0);
                                     CREATE TABLE wide (id int PRIMARY KEY, n int) WITH (sharding = 'hash', shards = 4);
                                     INSERT INTO wide SELECT generate_series(1, 40), 0""")

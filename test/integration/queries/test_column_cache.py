@@ -114,7 +114,7 @@ class World:
             """Its last line has the requests, and the bytes of their replies. Read leases decide how many are RPCs."""
             lines = [item[0] for item in run(mode, EXPLAIN + sql) if isinstance(item, tuple)]
             self.keys_served += sum(int(found[1]) for found in map(SERVED.fullmatch, lines) if found)
-            return [re.sub(r"\d+ RPCs", "", line) for line in lines if not SERVED.fullmatch(line)]
+            return [re.sub(r"\d+ RPCs", "", line) for line in lines if not SERVED.fullmatch(line) and "Local Reads" not in line]
 
         wanted = run("off", sql)
         expect(code_of(wanted) is None or code_of(wanted).startswith(DATA_ERRORS), f"{sql}: {wanted[-1]}")

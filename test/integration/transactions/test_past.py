@@ -98,7 +98,7 @@ def has_rows(conn):
 
 
 def staleness(c):
-    """Every node reads as of two seconds ago while one writes: by its own replica, and never a torn state."""
+    """Every node reads as of a moment ago while one writes, and never a torn state."""
     conn = c.connect(c.shard_leader())
     query(conn, "CREATE TABLE pair (id int PRIMARY KEY, v int)")
     query(conn, "INSERT INTO pair VALUES (1, 0), (2, 0)")
@@ -143,8 +143,7 @@ def staleness(c):
     if failed:
         raise failed[0]
     served = sum(metric(c, "sherd_shard_follower_reads_total", n) - b for n, b in zip((1, 2, 3), before))
-    followers = sum(seen) - max(seen)
-    if served < min(seen[1:]) or min(seen[1:]) == 0:
+    if served == 0 or min(seen[1:]) == 0:
         raise RuntimeError(f"{seen[1:]} reads, {served} by followers")
     # A writing transaction and one that is not read-only are of the present.
     query(conn, "SET sherd.read_staleness = '1h'")
@@ -152,7 +151,56 @@ def staleness(c):
     conn.autocommit = False
     check(query(conn, "SELECT DISTINCT v FROM pair"), [(-1,)], "in a read-write block")
     conn.rollback()
-    return followers
+
+
+def no_waits(c):
+    """Beside a writer, a stale read makes no call that a present one would not, and none waits for a timestamp to be closed."""
+    leader = c.shard_leader()
+    writer, reader = c.connect(leader), c.connect(leader % 3 + 1)
+    query(writer, "CREATE EXTENSION pg_stat_statements")
+    query(writer, "UPDATE pair SET v = 0")
+    written = query(writer, "SELECT clock_timestamp()")[0][0]
+    await_that(lambda: age_ms(writer, written) > 1000, "the rows are older than the staleness")
+
+    def cost(staleness):
+        """The calls to other nodes and the local reads of 100 queries."""
+        query(reader, f"SET sherd.read_staleness = '{staleness}'")
+        query(writer, "SELECT pg_stat_statements_reset()")
+        for i in range(100):
+            if i % 20 == 0:
+                query(writer, "UPDATE pair SET v = v + 1 WHERE id = 2")
+            check(query(reader, "SELECT v AS stale FROM pair WHERE id = 1"), [(0,)], staleness)
+        (trips, local), = query(writer, "SELECT round_trips, local_reads FROM sherd_statement_times WHERE query ~ 'v AS stale'")
+        return sum(to["count"] for to in trips.values()), local
+
+    closes, began = metric(c, "sherd_shard_closes_total", leader), time.monotonic()
+    for staleness in "0", "1ms", "10ms", "1s":
+        await_that(lambda s=staleness: cost(s) == (0, 100), f"under a lease, reads {staleness} behind make no call")
+    query(reader, "SET sherd.read_leases = off")
+    for staleness in "1ms", "10ms", "1s":
+        trips, local = cost(staleness)
+        check(trips <= 100 - local, True, f"{trips} calls and {local} local reads, {staleness} behind")
+    closes = metric(c, "sherd_shard_closes_total", leader) - closes
+    check(closes <= time.monotonic() - began + 1, True, f"{closes} timestamps were closed")
+
+
+def unchecked(c):
+    """A read that leaves the check of its timestamp to the shard gets neither newer rows nor the future."""
+    leader = c.shard_leader()
+    writer, reader = c.connect(leader), c.connect(leader % 3 + 1)
+    query(reader, "SET sherd.read_leases = off; SET sherd.read_staleness = '1ms'")
+    for v in range(1, 6):
+        query(writer, "UPDATE pair SET v = %s", (v,))
+        written = query(writer, "SELECT clock_timestamp()")[0][0]
+        await_that(lambda w=written: age_ms(reader, w) > 20, "the row is older than the staleness")
+        check(query(reader, "SELECT v FROM pair WHERE id = 1"), [(v,)], "just after a write")
+        moment = snapshot(writer)
+        query(writer, "UPDATE pair SET v = 0")
+        query(reader, f"SET sherd.as_of = '{moment}'")
+        check(query(reader, "SELECT 60 / v FROM pair WHERE id = 1"), [(60 // v,)], "before a write")
+        query(reader, "RESET sherd.as_of")
+    query(reader, "SET sherd.as_of = %s", query(writer, "SELECT (now() + '1 min')::text")[0])
+    expect("22023", lambda: query(reader, "SELECT v FROM pair WHERE id = 1"))
 
 
 def idle(c):
@@ -271,7 +319,7 @@ def main():
     too_old(None)
     print("too_old: ok", flush=True)
     with Cluster(3) as c:
-        for test in (forms, staleness, idle, exported, leader_gone):
+        for test in (forms, staleness, no_waits, unchecked, idle, exported, leader_gone):
             test(c)
             print(f"{test.__name__}: ok", flush=True)
 

@@ -342,12 +342,14 @@ static void past_txn(struct fiber *f, struct router *r)
                             .read_only = true,
                             .as_of = now_ts > back ? now_ts - back : 1};
     struct arena *a = arena_create(0);
-    struct read_many m[2];
+    /* The first read makes the replica ask for the timestamp to be closed, and a later one uses that. */
+    struct read_many m[3];
     struct status *st = NULL;
-    uint64_t first = below(2);
-    for (uint64_t k = 0; k < 2 && st == NULL; k++) {
+    uint64_t at_leaders = below(3);
+    for (uint64_t k = 0; k < 3 && st == NULL; k++) {
         m[k] = all_accounts(a);
-        o.may_follow = k == first;
+        o.may_follow = k != at_leaders;
+        o.uses_leases = o.may_follow;
         struct txn *t = txn_begin(r, &o);
         st = read_statement(f, a, t, &m[k], LOCK_NONE);
         txn_rollback(f, t);
@@ -358,7 +360,7 @@ static void past_txn(struct fiber *f, struct router *r)
     if (st == NULL) {
         must_be_whole(&m[0],
                       arena_printf(a, "past: the money as of %llu", (unsigned long long)o.as_of));
-        if (!same_values(&m[0], &m[1])) {
+        if (!same_values(&m[0], &m[1]) || !same_values(&m[0], &m[2])) {
             cluster_fail(&world.cluster, "past: a follower read as of %llu what the leader did not",
                          (unsigned long long)o.as_of);
         }

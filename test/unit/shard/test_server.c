@@ -861,7 +861,13 @@ static void read_in_the_past(struct fiber *f, struct world_node *n)
     q.ts = reply->ts;
     q.follower = true;
     uint64_t follower = leader_of(2) % 3 + 1;
-    OK(rpc_call(f, n->rpc, follower, RPC_SHARD_READ, &q, a, (void **)&reply));
+    /* It refuses until the timestamp is closed, which the first read asks for. */
+    for (int tries = 0;
+         status_consume(rpc_call(f, n->rpc, follower, RPC_SHARD_READ, &q, a, (void **)&reply));
+         tries++) {
+        assert_in_range(tries, 0, 20);
+        OK(fiber_sleep(f, 100 * MS));
+    }
     const struct callers *c = &server_replica(servers[follower], 2)->callers;
     assert_int_equal(c->open.requests + c->closed.requests, 1);
 }
