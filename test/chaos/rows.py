@@ -11,7 +11,7 @@ from disk import Disk
 
 LOCKS_CLEAR_LIMIT = 5  # seconds, as docs/using/transactions.md promises; the rows are locked one after the other, which takes its time
 EVERYTHING = tuple(w.name for w in workloads.ALL)
-BESIDE_PARTIAL = ("set", "bank", "list-append", "monotonic")
+BESIDE_PARTIAL = ("set", "bank", "list-append", "monotonic", "real-time")
 
 
 class Row:
@@ -76,7 +76,7 @@ ROWS = {r.number: r for r in (
     Row(1, "no fault", nemesis.none, gap_limit=2),
     Row(2, "kill -9 of one, leader, metadata, router", nemesis.kill_cycle, gap_limit=5),
     Row(3, "kill -9 of all at once", nemesis.kill_all, works=("set", "bank", "list-append", "index"), seconds=400),
-    Row(4, "pauses of 1-30 s", nemesis.pause, works=("register", "list-append", "monotonic", "set"), seconds=60),
+    Row(4, "pauses of 1-30 s", nemesis.pause, works=("register", "list-append", "monotonic", "set", "real-time"), seconds=60),
     Row(5, "partitions", nemesis.partition, nodes=5, use_namespaces=True, seconds=60),
     Row(6, "swizzle-clog", nemesis.swizzle, nodes=5, use_namespaces=True, seconds=60),
     Row(7, "partial failures, three nodes", partial.in_turn, use_namespaces=True, works=BESIDE_PARTIAL, seconds=150, judge=partial.judge),

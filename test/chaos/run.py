@@ -137,7 +137,7 @@ def run_row(row, args):
                 w.setup(session)
 
         with_retry(run, setup, 0)
-        workers = [client.Worker(run, w, i, rng.random()) for w in chosen for i in range(w.workers)]
+        workers = [client.Worker(run, c, i, rng.random()) for w in chosen for i, c in enumerate(w.clients(len(cluster.routers)))]
         begin = time.monotonic()
         for w in workers:
             w.start()
@@ -199,6 +199,10 @@ def run_row(row, args):
             ok = [o for o in ops if o["type"] == "ok"]
             if not any(o["t0"] > fault_end for o in ok):
                 verdict.fail(f"{w.name}: nothing succeeded after the faults")
+            for what, count, least in w.coverage([o for o in ops if o["t0"] > fault_begin]):
+                verdict.figure(f"{w.name}: {what}: {count:.0f}")
+                if count < least:
+                    found.setdefault(f"{w.name}: not-covered", []).append(f"{what}: {count:.0f}, needed {least}")
         report(row, run, chosen, verdict, (begin, fault_begin, fault_end, end))
         for fault in row.figures(figures):
             verdict.fail(fault)

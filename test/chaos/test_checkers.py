@@ -11,6 +11,7 @@ import workloads
 from aging import alerts, application, journal, resources
 from graph import Graph
 from tpcb import TpcB
+from workloads import real_time
 
 BY_NAME = {**workloads.BY_NAME, TpcB.name: TpcB}
 
@@ -352,6 +353,49 @@ class Dirts(Case):
         self.sees("dirty", "G1a", ops + [op("read", [3] * 5)], [1] * 5)
         self.sees("dirty", "partial", ops, [1, 1, 1, -1, 1])
         self.sees("dirty", "partial", ops, [1] * 4)
+
+
+class RealTime(Case):
+    """Write 1 raises key 0 of both tables."""
+    final = [[f"{table} {k}", int(k == 0)] for table in real_time.TABLES for k in range(real_time.KEYS)]
+
+    @staticmethod
+    def write(t0, t1, kind="ok", end="auto"):
+        return op("write", 1, t0, t1, kind, rows=[["rt_r", 0], ["rt_h", 0]], end=end)
+
+    @staticmethod
+    def read(t0, how="key", **values):
+        return op("read", [[f"{table} 0", v] for table, v in values.items() if v is not None], t0, form="union",
+                  selects=[real_time.make_select(how, table, 0, 1) for table in values])
+
+    def finds(self, kinds, *ops):
+        self.assertEqual({kind for kind, _ in real_time.RealTime.check(ops, self.final)}, kinds)
+
+    def test_good(self):
+        for kind in "ok", "info":
+            self.finds(set(), self.write(0, 2, kind), self.read(1, rt_r=1, rt_h=1), self.read(1.2, rt_r=0),
+                       self.read(1.2, "moving index", rt_r=None), self.read(3, "moving index", rt_r=1))
+        self.finds(set(), self.write(0, 1, "info"), self.read(2, rt_r=0))
+
+    def test_order(self):
+        self.finds({"stale"}, self.write(0, 1), self.read(2, rt_h=0))
+        self.finds({"stale"}, self.write(0, 1), self.read(2, "moving index", rt_r=None))
+        self.finds({"went-back"}, self.write(0, 9), self.read(1, rt_r=1), self.read(2, rt_h=0))
+        self.finds({"partial"}, self.write(0, 9), self.read(1, rt_r=1, rt_h=0))
+        self.sees("real-time", "stale", [self.write(0, 1)], [[row, 0] for row, _ in self.final])
+
+    def test_rows(self):
+        self.finds({"G1a"}, self.write(0, 1, end="rollback"))
+        self.finds({"G1a"}, self.write(0, 1, "fail"))
+        self.finds({"G1a"}, self.write(5, 6), self.read(1, rt_r=1))
+        self.sees("real-time", "stale", [self.write(0, 1), self.read(2, "range", rt_r=1)], self.final)
+        self.sees("real-time", "wrong-rows", [self.write(0, 1)], self.final + self.final[:1])
+
+    def test_coverage(self):
+        """The node restarts between the second sample and the third."""
+        samples = [op("read", [], t, metrics={real_time.LEASED_READS: n}) for t, n in ((0, 10), (2, 40), (4, 5), (6, 99))]
+        for writes, leased in ([], 0), ([self.write(1, 1), self.write(3, 3), self.write(5, 5, "fail")], 30):
+            self.assertEqual([count for _, count, _ in real_time.RealTime.coverage(samples + writes)], [leased, 0])
 
 
 class Aging(unittest.TestCase):

@@ -21,6 +21,10 @@ class Workload:
             self.counter += 1
             return self.counter - 1
 
+    def clients(self, _nodes):
+        """For each worker, the object whose next() and apply() it calls. The workers are assigned to the nodes in turn."""
+        return [self] * self.workers
+
     def setup(self, s):
         raise NotImplementedError
 
@@ -36,5 +40,10 @@ class Workload:
     @staticmethod
     def check(ops, final):
         raise NotImplementedError
+
+    @staticmethod
+    def coverage(_ops):
+        """What must have happened since the first fault, if the run is to prove anything: (what, how often, the minimum)."""
+        return []
 
     realtime = True  # False at levels below SERIALIZABLE, where order in real time is not promised
