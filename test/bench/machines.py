@@ -13,13 +13,15 @@ import statistics
 import tempfile
 import time
 
-from machines_rig import CLIENTS_SHARE, Clients, Postgres, Sherd, System, expect
+from machines_rig import CLIENTS_SHARE, Clients, Postgres, Sherd, StandbyClients, System, expect
 from systems import await_quiet, in_turn, spread_text
 from table import Table, number
 
 APPLICATIONS = pathlib.Path(__file__).resolve().parent / "applications"
 LAYOUTS = ("billing:plain", "billing:keyed", "boards:plain")
 UNORDERED = "-c sherd.ordered_sequences=off"
+STANDBYS = "stale reads at its standbys"
+SUFFIXES = {"": "", UNORDERED: ", unordered sequences", STANDBYS: f", {STANDBYS}"}
 WARM_S = 4  # before a measurement, in which the clients connect and prepare their statements
 STEP_S = 5  # of a timeline
 MEAN_STEPS = 3  # over which a rate is judged
@@ -47,6 +49,7 @@ class Run:
         application, schema = layout.split(":")
         self.stack, self.layout, self.args = stack, layout, args
         self.application = APPLICATIONS / application
+        self.primary_share = 0.8  # of the requests at PostgreSQL's primary that write, while its standbys read
         self.schema = self.application / f"{schema}.sql"
         self.folder = pathlib.Path(args.keep or stack.enter_context(tempfile.TemporaryDirectory(prefix="sherd-machines-")))
 
@@ -65,7 +68,10 @@ class Run:
         return system
 
     def clients(self, system: System, options: str = "") -> Clients:
-        return Clients(system, sorted(self.application.glob("*@*.sql")), self.args.clients, options)
+        scripts = sorted(self.application.glob("*@*.sql"))
+        if options == STANDBYS:
+            return StandbyClients(system, scripts, self.args.clients, self.primary_share)
+        return Clients(system, scripts, self.args.clients, options)
 
     def busy_text(self, sample: Sample) -> str:
         return " ".join(f"{100 * cores / self.args.share:.0f}" for cores in sample.cores)
@@ -89,8 +95,7 @@ def measure(clients: Clients, seconds: int) -> Sample:
     first = int(began)
     clients.run(first + seconds + 0.05 - time.time())
     cores = [(now - before) / (time.time() - began) for before, now in zip(used, clients.system.used_s())]
-    rates = clients.rates()
-    return Sample(sum(rates[second] for second in range(first, first + seconds)) / seconds, cores, clients.nodes())
+    return Sample(clients.rate(range(first, first + seconds)), cores, clients.nodes())
 
 
 def warm_up(clients: Clients) -> None:
@@ -110,10 +115,21 @@ def count_moved(before: dict[int, object], after: dict[int, object]) -> int:
     return sum(before.get(shard) != place for shard, place in after.items())
 
 
+def balance_standbys(run: Run, postgres: Postgres) -> None:
+    """Finds the mix at the primary with which all three machines together have the application's."""
+    for _ in range(2):
+        with StandbyClients(postgres, sorted(run.application.glob("*@*.sql")), run.args.clients, run.primary_share) as clients:
+            warm_up(clients)
+            first = int(time.time())
+            measure(clients, WARM_S)
+            run.primary_share = clients.balanced_share(range(first, first + WARM_S))
+
+
 def compare(run: Run, table: Table) -> None:
     args, postgres = run.args, Postgres(run.stack)
     run.fill(postgres)
-    entrants: list[tuple[System, str]] = [(postgres, "")]
+    entrants: list[tuple[System, str]] = [(postgres, ""), (postgres, STANDBYS)]
+    balance_standbys(run, postgres)
     for count in args.nodes:
         system = run.start_sherd(count)
         with run.clients(system) as clients:
@@ -129,7 +145,7 @@ def compare(run: Run, table: Table) -> None:
                 samples[entrant].append(measure(clients, args.seconds))
     for (system, options), results in samples.items():
         rates = [sample.rate for sample in results]
-        table.add(run.layout, system.name + (", unordered sequences" if options else ""), number(statistics.median(rates)),
+        table.add(run.layout, system.name + SUFFIXES[options], number(statistics.median(rates)),
                   spread_text(rates, [sample.rate for sample in samples[postgres, ""]]),
                   number(statistics.median(1000 * sum(sample.cores) / sample.rate for sample in results)), len(results[-1].nodes),
                   count_moved(settled[system], system.placement()), run.busy_text(results[-1]))

@@ -1,5 +1,4 @@
 """The machines, systems and clients of machines.py."""
-import collections
 import contextlib
 import http.client
 import json
@@ -176,12 +175,12 @@ class Clients:
 
     def __init__(self, system: System, scripts: Iterable[pathlib.Path], size: int, options: str = "") -> None:
         self.system, self.size, self.options = system, size, options
-        self.files = [f"--file={script}@{script.stem.split('@')[1]}" for script in scripts]
+        self.weights = {script: int(script.stem.split("@")[1]) for script in scripts}
         self.drivers: dict[tuple[int, int], subprocess.Popen[bytes]] = {}
         self.stack = contextlib.ExitStack()
         self.machine = Machine(self.stack)
         self.machine.limit(CLIENTS_SHARE)
-        self.output = self.stack.enter_context(tempfile.NamedTemporaryFile("a"))
+        self.folder = pathlib.Path(self.stack.enter_context(tempfile.TemporaryDirectory()))
 
     def __enter__(self) -> "Clients":
         return self
@@ -195,16 +194,24 @@ class Clients:
             self.drivers[group].terminate()
             self.drivers.pop(group).wait()
 
+    def targets(self) -> list[int]:
+        return self.system.targets()
+
+    def weights_at(self, _index: int) -> dict[pathlib.Path, int]:
+        return self.weights
+
     def follow(self) -> None:
         """Only the groups whose target has changed connect again."""
-        targets = self.system.targets()
+        targets = self.targets()
         wanted = {(index, copy) for index in targets for copy in range(2 if len(targets) == 1 else 1)}
         self.stop(set(self.drivers) - wanted)
         for group in wanted - set(self.drivers):
-            self.drivers[group] = subprocess.Popen(
-                ["pgbench", "-n", "-Mprepared", f"-c{self.size}", "-T86400", "-P1", "--progress-timestamp", "--random-seed=rand",
-                 "--max-tries=100", *self.files, self.system.url(group[0])],
-                stdout=subprocess.DEVNULL, stderr=self.output, env={**os.environ, "PGOPTIONS": self.options})
+            files = [f"--file={script}@{weight}" for script, weight in self.weights_at(group[0]).items()]
+            with (self.folder / str(group[0])).open("a") as output:
+                self.drivers[group] = subprocess.Popen(
+                    ["pgbench", "-n", "-Mprepared", f"-c{self.size}", "-T86400", "-P1", "--progress-timestamp", "--random-seed=rand",
+                     "--max-tries=100", *files, self.system.url(group[0])],
+                    stdout=subprocess.DEVNULL, stderr=output, env={**os.environ, "PGOPTIONS": self.options})
             self.machine.adopt(self.drivers[group].pid)
 
     def run(self, seconds: float) -> None:
@@ -216,11 +223,37 @@ class Clients:
     def nodes(self) -> list[int]:
         return sorted({index + 1 for index, _ in self.drivers})
 
-    def rates(self) -> collections.Counter[int]:
-        """The requests that have ended, by the second of the wall clock in which pgbench has reported them."""
-        text = pathlib.Path(self.output.name).read_text()
+    def count(self, seconds: range, targets: str = "*") -> int:
+        """The requests that pgbench has reported in these seconds of the wall clock. A pattern chooses the machines by their index."""
+        text = "".join(output.read_text() for output in self.folder.glob(targets))
         expect("error" not in text, text[text.find("error"):][:500])
-        counts: collections.Counter[int] = collections.Counter()
-        for at, rate in re.findall(r"progress: (\d+)\.\d+ s, (\d+)\.\d+ tps", text):
-            counts[int(at)] += int(rate)
-        return counts
+        return sum(int(rate) for at, rate in re.findall(r"progress: (\d+)\.\d+ s, (\d+)\.\d+ tps", text) if int(at) in seconds)
+
+    def rate(self, seconds: range) -> float:
+        return self.count(seconds) / len(seconds)
+
+
+class StandbyClients(Clients):
+    """PostgreSQL's standbys take only the scripts that read, and may give stale rows. The primary takes the rest of the mix."""
+
+    def __init__(self, system: System, scripts: Iterable[pathlib.Path], size: int, primary_share: float) -> None:
+        super().__init__(system, scripts, size)
+        self.reading = {script: weight for script, weight in self.weights.items() if not re.search("INSERT|UPDATE", script.read_text())}
+        self.writing_share = 1 - sum(self.reading.values()) / sum(self.weights.values())
+        self.primary_share = primary_share  # of its requests that write
+
+    def targets(self) -> list[int]:
+        return [0, 1, 2]
+
+    def weights_at(self, index: int) -> dict[pathlib.Path, int]:
+        factors = {True: (1 - self.primary_share) / (1 - self.writing_share), False: self.primary_share / self.writing_share}
+        at_primary = {script: round(100 * weight * factors[script in self.reading]) for script, weight in self.weights.items()}
+        return self.reading if index else at_primary
+
+    def rate(self, seconds: range) -> float:
+        """Reads or writes beyond the application's mix do not count."""
+        writes = self.primary_share * self.count(seconds, "0")
+        return min(writes / self.writing_share, (self.count(seconds) - writes) / (1 - self.writing_share)) / len(seconds)
+
+    def balanced_share(self, seconds: range) -> float:
+        return min(1.0, self.writing_share * self.count(seconds) / self.count(seconds, "0"))
