@@ -19,6 +19,7 @@
 #include "catalog/objects.h"
 #include "catalog/vector_index.h"
 #include "jobs/registry.h"
+#include "metadata/cluster_time.h"
 #include "router_shared.h"
 
 #include <inttypes.h>
@@ -247,9 +248,20 @@ static void check_changes(struct fiber *f, struct client *c)
     }
 }
 
+/* An outage of over a minute looks like a jump of the clocks, which holds up schedules for ten minutes. */
+static void confirm_time_after_outage(struct fiber *f, const struct client *c)
+{
+    bool was_long = now() - world.healed_ns > 60 * SECOND;
+    while (was_long && !meta_time_is_settled(c->node->meta)) {
+        status_free(cluster_time_confirm(f, c->node->meta));
+        status_free(fiber_sleep(f, SECOND));
+    }
+}
+
 static void check_schedules(struct fiber *f, struct client *c)
 {
     struct sql_result r;
+    confirm_time_after_outage(f, c);
     sql_must(f, c, &r, "SELECT count(*) FROM tick");
     char condition[80];
     (void)snprintf(condition, sizeof(condition), "SELECT count(*) > %" PRId64 " FROM tick",
