@@ -31,31 +31,20 @@ static void *read_message(struct meta_client *meta, struct slice key,
     return is_read ? message : NULL;
 }
 
-/* If the lead node takes no clients, all routers are equally good. */
-static bool prefers(struct meta_client *meta, struct lead lead, uint64_t node_id, struct arena *a)
-{
-    const Sherd__V1__NodeDesc *n = NULL;
-    lead.has_spilled |= meta_get_node(meta, a, lead.node_id, &n) && n != NULL && !n->role_router;
-    return lead_prefers(lead, node_id);
-}
-
 void lead_probe_update(struct lead_probe *p, struct meta_client *meta, uint64_t node_id)
 {
     SCOPED_ARENA(a);
-    struct lead cluster = lead_of_database(meta, 0);
-    bool is_preferred = prefers(meta, cluster, node_id, a);
+    struct lead_plans plans = lead_plans_read(meta, a);
+    bool is_preferred = lead_prefers(meta, &plans, 0, node_id);
     struct buf exceptions = {0};
-    const Sherd__V1__LeadPlan *plan =
-        read_message(meta, slice_str(META_KEY_LEAD), &sherd__v1__lead_plan__descriptor, a);
-    for (size_t i = 1; plan != NULL && i < plan->n_leads; i++) {
-        const Sherd__V1__LeadDesc *d = plan->leads[i];
-        struct lead lead = {d->node_id, d->has_spilled != 0, cluster.spared_node};
+    for (size_t i = 1; i < plans.leads.n_leads; i++) {
+        const Sherd__V1__LeadDesc *d = plans.leads.leads[i];
         SCOPED_BUF(key);
         buf_put_slice(&key, slice_str("db/"));
         buf_put_u32(&key, d->database_id);
         const Sherd__V1__DatabaseDesc *db =
             read_message(meta, buf_slice(&key), &sherd__v1__database_desc__descriptor, a);
-        if (db != NULL && is_preferred != prefers(meta, lead, node_id, a)) {
+        if (db != NULL && is_preferred != lead_prefers(meta, &plans, d->database_id, node_id)) {
             buf_put(&exceptions, db->name, strlen(db->name) + 1);
         }
     }

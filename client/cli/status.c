@@ -357,7 +357,9 @@ static void print_leads(const Sherd__V1__MetaStatusReply *r)
         printf("The lead node%s", i == 0 ? "" : " of database ");
         cluster_print_escaped(r->leads[i]->database);
         printf(" is node %" PRIu64 "%s.\n", r->leads[i]->node_id,
-               r->leads[i]->has_spilled ? ", but the leaders may spread over the nodes" : "");
+               r->leads[i]->has_spilled       ? ", but the leaders may spread over the nodes"
+               : r->leads[i]->spreads_clients ? ", but the clients should also use its followers"
+                                              : "");
     }
     if (r->n_leads > 0 && r->leads[0]->spared_node != 0) {
         printf("Clients should avoid node %" PRIu64 ", which is busy as the metadata leader.\n",
@@ -699,8 +701,9 @@ static void json_leads(const Sherd__V1__MetaStatusReply *r)
     for (size_t i = 0; i < r->n_leads; i++) {
         printf("%s{\"database\":", i == 0 ? "" : ",");
         json_string(r->leads[i]->database);
-        printf(",\"node\":%" PRIu64 ",\"spilled\":%s}", r->leads[i]->node_id,
-               r->leads[i]->has_spilled ? "true" : "false");
+        printf(",\"node\":%" PRIu64 ",\"spilled\":%s,\"spreads_clients\":%s}",
+               r->leads[i]->node_id, r->leads[i]->has_spilled ? "true" : "false",
+               r->leads[i]->spreads_clients ? "true" : "false");
     }
 }
 

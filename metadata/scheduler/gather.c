@@ -58,6 +58,22 @@ static struct lead_state *lead_of(struct meta_sched *m, uint32_t database_id)
     return x != NULL ? x : m->leads;
 }
 
+bool gather_has_client_node(const struct lead_state *x, uint64_t node_id)
+{
+    for (size_t at = 0; at < x->client_nodes.len; at += sizeof(uint64_t)) {
+        if (get_u64(x->client_nodes.data + at) == node_id) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void free_lead(struct lead_state *x)
+{
+    buf_deinit(&x->client_nodes);
+    mem_free(x);
+}
+
 void gather_init(struct meta_sched *m)
 {
     SCOPED_ARENA(a);
@@ -65,6 +81,12 @@ void gather_init(struct meta_sched *m)
                                                 &sherd__v1__lead_plan__descriptor, a);
     for (size_t i = 0; plan != NULL && i < plan->n_leads && !bug_on(BUG_LEAD_FORGOTTEN); i++) {
         add_lead(m, plan->leads[i], plan->leads[i]->database_id);
+    }
+    plan = meta_read(&m->server->fsm.map, slice_str(META_KEY_CLIENT_NODES),
+                     &sherd__v1__lead_plan__descriptor, a);
+    for (size_t i = 0; plan != NULL && m->leads != NULL && i < plan->n_leads; i++) {
+        buf_put_u64(&lead_of(m, plan->leads[i]->database_id)->client_nodes,
+                    plan->leads[i]->node_id);
     }
 }
 
@@ -74,7 +96,7 @@ void gather_deinit(struct meta_sched *m)
     HASH_CLEAR(hh, m->leads);
     while (x != NULL) {
         struct lead_state *next = x->hh.next;
-        mem_free(x);
+        free_lead(x);
         x = next;
     }
 }
@@ -88,7 +110,7 @@ static size_t list_leads(struct meta_sched *m, struct arena *a, Sherd__V1__LeadD
         next = x->hh.next;
         if (x != m->leads && !database_exists(m, x->plan.database_id)) {
             HASH_DEL(m->leads, x);
-            mem_free(x);
+            free_lead(x);
         } else if (x == m->leads || x->plan.node_id != m->leads->plan.node_id ||
                    x->plan.left_node != 0 || x->plan.reversals != 0) {
             (*out)[count] = ARENA_NEW(a, Sherd__V1__LeadDesc);
@@ -98,12 +120,31 @@ static size_t list_leads(struct meta_sched *m, struct arena *a, Sherd__V1__LeadD
     return count;
 }
 
-static struct status *store_plan(struct fiber *f, struct meta_sched *m, struct arena *a)
+static size_t list_client_nodes(struct meta_sched *m, struct arena *a, Sherd__V1__LeadDesc ***out)
 {
-    Sherd__V1__LeadPlan plan = SHERD__V1__LEAD_PLAN__INIT;
-    plan.n_leads = list_leads(m, a, &plan.leads);
-    plan.splits_late = m->splits_late;
-    struct slice key = slice_str(META_KEY_LEAD), value = pb_pack_in(&plan, a);
+    size_t count = 0;
+    EACH_LEAD(m, x)
+    {
+        count += x->plan.spreads_clients ? x->client_nodes.len / sizeof(uint64_t) : 0;
+    }
+    Sherd__V1__LeadDesc **next = *out = ARENA_ARRAY(a, Sherd__V1__LeadDesc *, count + 1);
+    EACH_LEAD(m, x)
+    {
+        for (size_t at = 0; x->plan.spreads_clients && at < x->client_nodes.len;
+             at += sizeof(uint64_t), next++) {
+            *next = ARENA_NEW(a, Sherd__V1__LeadDesc);
+            sherd__v1__lead_desc__init(*next);
+            (*next)->database_id = x->plan.database_id;
+            (*next)->node_id = get_u64(x->client_nodes.data + at);
+        }
+    }
+    return count;
+}
+
+static struct status *store(struct fiber *f, struct meta_sched *m, const char *name,
+                            struct slice value)
+{
+    struct slice key = slice_str(name);
     const struct omap_entry *e = omap_get(&m->server->fsm.map, key);
     if (e != NULL ? slice_eq(omap_entry_value(e), value) : value.len == 0) {
         return NULL;
@@ -111,6 +152,16 @@ static struct status *store_plan(struct fiber *f, struct meta_sched *m, struct a
     m->planned_pass = m->pass;
     TRY(meta_server_replace(f, m->server, key, e != NULL ? e->mod_revision : 0, value));
     return sched_check(f, m);
+}
+
+static struct status *store_plan(struct fiber *f, struct meta_sched *m, struct arena *a)
+{
+    Sherd__V1__LeadPlan plan = SHERD__V1__LEAD_PLAN__INIT, clients = plan;
+    plan.n_leads = list_leads(m, a, &plan.leads);
+    plan.splits_late = m->splits_late;
+    clients.n_leads = list_client_nodes(m, a, &clients.leads);
+    TRY(store(f, m, META_KEY_LEAD, pb_pack_in(&plan, a)));
+    return store(f, m, META_KEY_CLIENT_NODES, pb_pack_in(&clients, a));
 }
 
 void sched_gather_status(struct meta_sched *m, struct arena *a, Sherd__V1__MetaStatusReply *reply)
@@ -237,7 +288,7 @@ uint64_t gather_leader(struct meta_sched *m, const struct sched_shard *ss)
 bool gather_cannot_fit(struct meta_sched *m, const struct sched_shard *ss)
 {
     const struct lead_state *x = lead_of(m, ss->gathering.owner.database_id);
-    return sched_node_get(m, x->plan.node_id)->heat.full_ms > 0 && x->failures == 0;
+    return sched_node_get(m, x->plan.node_id)->heat.full_ms > 0 && !x->stays_gathered;
 }
 
 bool gather_holds_replica(struct meta_sched *m, const struct sched_shard *ss, uint64_t node_id)
@@ -287,13 +338,21 @@ static void add_shard(struct meta_sched *m, const struct sched_shard *ss, struct
     }
     add_votes(m, x, ss, a);
     struct lead_sums *sums = &x->sums;
-    int64_t busy_us = sched_node_get(m, ss->leader_node)->heat.busy_us;
     sums->rate += ss->load.request_rate;
-    if (ss->leader_node == x->plan.node_id || ss->gathering.owner.is_bucket) {
-        sums->rate_at_lead += ss->load.request_rate;
-    }
     sums->cpu_us += ss->heat.cpu_us;
-    sums->leader_busy_us = busy_us > sums->leader_busy_us ? busy_us : sums->leader_busy_us;
+    if (!ss->gathering.owner.is_bucket && load_has_short_requests(m, ss)) {
+        sums->short_rate += ss->load.request_rate;
+        sums->short_write_rate += ss->load.write_rate;
+    }
+    if (sums->replicated == NULL) {
+        sums->replicated = ARENA_ARRAY(a, uint64_t, m->view->node_count + 1);
+    }
+    for (size_t i = 0; i < ss->desc->n_replicas; i++) {
+        uint64_t id = ss->desc->replicas[i]->node_id;
+        const Sherd__V1__ReplicaStatus *r = sched_report_of(m, ss, id);
+        sums->replicated[sched_node_index(m->view, id)] += ss->load.request_rate;
+        sums->follower_rate += r != NULL && id != ss->leader_node ? r->request_rate : 0;
+    }
     if (sums->busiest == NULL || ss->heat.cpu_us > sums->busiest->heat.cpu_us) {
         sums->busiest = ss;
     }
@@ -363,12 +422,19 @@ static uint64_t node_by_rule(struct meta_sched *m, const struct lead_state *x)
     return 0;
 }
 
+/* The leaders do not chase clients that were sent to this node. */
+static bool has_sent_clients_to(const struct lead_state *x, uint64_t node_id)
+{
+    return x->plan.spreads_clients && !x->plan.has_spilled && gather_has_client_node(x, node_id);
+}
+
 static void follow_clients(struct meta_sched *m, struct lead_state *x)
 {
     uint64_t by_rule = node_by_rule(m, x), to = by_rule;
     for (size_t i = 0; x->sums.votes != NULL && i < m->view->node_count; i++) {
-        if (follow_is_most(x->sums.votes[i], x->sums.vote_count)) {
-            to = m->view->nodes[i]->address->node_id;
+        uint64_t id = m->view->nodes[i]->address->node_id;
+        if (follow_is_most(x->sums.votes[i], x->sums.vote_count) && !has_sent_clients_to(x, id)) {
+            to = id;
         }
     }
     follow_note(m, &x->pull, to);
@@ -415,6 +481,7 @@ static void revise_plan(struct meta_sched *m, struct arena *a)
         if (successor != 0) {
             gather_move(m, x, successor, "the previous one has failed or cannot lead");
         }
+        spill_choose_client_nodes(m, x);
         follow_clients(m, x);
     }
     if (sched_may_balance(s) && place_has_settled(m)) {
@@ -431,9 +498,13 @@ static void assign_shard(struct meta_sched *m, struct sched_shard *ss)
     uint64_t clients = ss->pull.node;
     bool is_gathered = x != NULL && !x->plan.has_spilled && !ss->gathering.owner.is_bucket &&
                        rule_may_lead(m, ss->desc, x->plan.node_id);
-    if (is_gathered && clients != 0 && clients != x->plan.node_id && clients != x->pull.node) {
+    if (is_gathered && clients != 0 && clients != x->plan.node_id && clients != x->pull.node &&
+        !has_sent_clients_to(x, clients)) {
         bool is_with_them = clients == ss->leader_node && !ss->is_gathered;
         is_gathered = !is_with_them && !follow_is_ripe(m, &ss->pull);
+    }
+    if (ss->is_gathered && x != NULL && x->plan.has_spilled) {
+        ss->heat.leased_until_ns = 0; /* Its readers are about to leave its replicas. */
     }
     sched_set_gathered(m, ss, is_gathered);
 }

@@ -25,23 +25,22 @@ struct lead_state { /* of a database, or of the cluster */
     Sherd__V1__LeadDesc plan;
     UT_hash_handle hh;
     struct follow_pull pull;
-    struct lead_sums { /* over its shards, in this pass */
-        uint64_t rate, rate_at_lead;
+    struct lead_sums {                /* over its shards, in this pass */
+        uint64_t rate, follower_rate; /* requests a second, and those that followers serve */
+        uint64_t short_rate, short_write_rate; /* of range shards whose requests are short */
         int64_t cpu_us;
-        int64_t leader_busy_us; /* of the busiest node that leads one of them */
         const struct sched_shard *busiest;
         uint64_t *votes, vote_count; /* requests a second, by the index of a node */
+        uint64_t *replicated;        /* likewise: those of the shards of which it has a replica */
     } sums;
+    struct buf client_nodes; /* The ids of the routers for its clients, if these spread. */
     /* The rest belongs to spill.c. */
-    double rate; /* smoothed */
-    uint64_t trial_ms, worse_ms, better_ms;
     uint64_t changed_ns;
-    unsigned failures; /* trials in a row, at this rate and with so many nodes: */
-    uint64_t failed_rate;
-    uint32_t failed_nodes;
-    /* Only of the cluster: its nodes, when their number last changed, and when replicas last moved for that. */
-    uint32_t nodes;
-    uint64_t resized_ns, unsettled_ns;
+    bool stays_gathered;        /* It would not spill, however long its lead node were full. */
+    uint64_t clients_due_ns;    /* Its clients are still spreading, so it does not spill before. */
+    uint64_t useless_ms;        /* for how long the load has made no use of the last step */
+    bool is_barred;             /* The last step was useless, so the next one waits. */
+    bool has_scattered_writers; /* The spill has sent writers away from their leaders. */
 };
 
 /* The cluster's entry comes first. There is none while the cluster has no lead node. */
@@ -55,15 +54,17 @@ struct status *sched_gather(struct fiber *f, struct meta_sched *m) STATUS_MUST_C
 uint64_t gather_node(struct meta_sched *m, const struct sched_shard *ss);
 /* The voter on that node, or else the closest one; 0: any may lead. */
 uint64_t gather_leader(struct meta_sched *m, const struct sched_shard *ss);
-/* Whether its lead node is full, so that a spill is to be tried first. The shard must be gathered. */
+/* Whether its lead node is full, and a spill may come instead. The shard must be gathered. */
 bool gather_cannot_fit(struct meta_sched *m, const struct sched_shard *ss);
 /* Whether the shard has had load lately, and therefore keeps its replica on this node. */
 bool gather_holds_replica(struct meta_sched *m, const struct sched_shard *ss, uint64_t node_id);
 /* Whether the new shard of a split at this key stays with the leader of the old one. */
 bool gather_keeps_half(struct meta_sched *m, const struct sched_shard *ss, struct slice key);
 void gather_move(struct meta_sched *m, struct lead_state *x, uint64_t node_id, const char *why);
+bool gather_has_client_node(const struct lead_state *x, uint64_t node_id);
 
 /* spill.c */
+void spill_choose_client_nodes(struct meta_sched *m, struct lead_state *x);
 void spill_decide(struct meta_sched *m);
 /* While balancing is off, it only ends a sparing that has lost its reason. */
 void spill_spare_metadata_leader(struct meta_sched *m);

@@ -120,7 +120,7 @@ static struct node_heat *heat_of(struct meta_sched *m, uint64_t node_id)
 static int64_t rest_margin_us(const struct meta_sched *m)
 {
     const struct meta_server_options *o = &m->server->options;
-    bool is_at_rest = loop_now_ns(m->server->loop) - m->tried_ns > ms_to_ns(2 * o->follow_ms);
+    bool is_at_rest = loop_now_ns(m->server->loop) - m->shed_ns > ms_to_ns(2 * o->follow_ms);
     return is_at_rest && !o->is_eager ? 2 * MARGIN_US : 0;
 }
 
@@ -266,6 +266,13 @@ bool load_would_fit(struct meta_sched *m, uint64_t node_id, int64_t limit_us)
     return all_us <= limit_us * heat_of(m, node_id)->loops && disk_wait_ms < DISK_FULL_MS / 8;
 }
 
+bool load_has_short_requests(struct meta_sched *m, const struct sched_shard *ss)
+{
+    /* The bound is generous: a commit adds to a write, and a CPU quota makes all work look longer. */
+    return ss->heat.cpu_us < (int64_t)ss->load.request_rate * 10 * limits(m)->cheap_request_us &&
+           heat_of(m, ss->leader_node)->disk_wait_ms < DISK_FULL_MS;
+}
+
 bool load_is_crowded(const struct meta_sched *m, const struct sched_shard *ss)
 {
     return ss->heat.crowded_ms >= patience_ms(m);
@@ -365,7 +372,10 @@ static void measure_shard(struct pass *p, struct sched_shard *ss)
         lasted_up_to(p, h->used_ms, ss->load.request_rate > 0, p->m->server->options.follow_ms);
     for (size_t i = 0; i < ss->desc->n_replicas; i++) {
         uint64_t id = ss->desc->replicas[i]->node_id;
-        heat_of(p->m, id)->followed_us += id != ss->leader_node ? follower_us(p->m, ss, id) : 0;
+        const Sherd__V1__ReplicaStatus *follower = sched_report_of(p->m, ss, id);
+        if (id != ss->leader_node && follower != NULL && follower->request_rate == 0) {
+            heat_of(p->m, id)->followed_us += follower->cpu_us;
+        }
         heat_of(p->m, id)->request_rate += ss->load.request_rate;
     }
     sched_mark(p->m, ss);

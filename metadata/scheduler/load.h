@@ -48,7 +48,7 @@ struct node_heat {
     uint64_t request_rate; /* of the warm shards of which it has a replica */
     int64_t led_us;        /* of those that it leads */
     int64_t led_us_by_loop[LOAD_LOOPS_MAX];
-    int64_t followed_us;   /* of its replicas of warm shards that others lead */
+    int64_t followed_us;   /* of its replicas of warm shards that only apply entries */
     uint64_t disk_wait_ms; /* a second, of the requests of the warm shards that it leads */
     uint64_t full_ms;      /* how long it has been short of CPU time or of disk reads */
 };
@@ -62,8 +62,10 @@ bool load_is_full(struct meta_sched *m, uint64_t node_id);
 bool load_has_more_room(struct meta_sched *m, uint64_t node_id, uint64_t full_node);
 /* Whether the node's loops would stay below limit_us if it did the work of all sessions and leaders. */
 bool load_would_fit(struct meta_sched *m, uint64_t node_id, int64_t limit_us);
-/* Whether smaller shards would let the node use more of its loops for this shard's work. */
 struct sched_shard;
+/* Whether a call to another node would add much to a request of this shard. */
+bool load_has_short_requests(struct meta_sched *m, const struct sched_shard *ss);
+/* Whether smaller shards would let the node use more of its loops for this shard's work. */
 bool load_is_crowded(const struct meta_sched *m, const struct sched_shard *ss);
 
 /* The counters of splits and moves by load. The first call registers each. */

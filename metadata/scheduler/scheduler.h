@@ -179,7 +179,7 @@ struct meta_sched {
     struct lead_state *leads;     /* gather.h */
     uint64_t planned_pass;        /* in which they were last stored */
     uint64_t fits_ms;             /* spill.c: for how long one node could have carried all load */
-    uint64_t tried_ns;            /* spill.c: when the last trial began */
+    uint64_t shed_ns;             /* spill.c: when a database last moved or spilled */
     uint64_t spare_ms; /* spill.c: for how long the load has spoken against spared_node */
     bool splits_late;             /* as in LeadPlan */
     uint64_t upgrade_since_ns;    /* the upgrade could be finished, and nobody does */

@@ -2,11 +2,14 @@
  * What happens when a lead node is too small (gather.h).
  *
  * A node that has been full for follow_ms first gives whole databases to other nodes, which keeps their
- * transactions within one process. If it has none to give, its busiest database *spills*: its shards are
- * then balanced one by one (load.c, leaders.c).
+ * transactions within one process. If it has none to give, its busiest database *spreads its clients* over
+ * the nodes that have its replicas, which serve reads under leases. If the node is still full once the
+ * clients have moved, the database *spills*: its shards are then balanced one by one (load.c, leaders.c).
  *
- * Either step is on *trial*, and is undone unless it has helped. A step that has passed stays until the
- * load of the whole cluster has fitted half of the lead node for a long wait. Each reversal doubles that wait.
+ * These decisions depend on the present shape of the load, and never on a comparison with an earlier rate,
+ * which cannot tell a step's effect from a change of the demand. A step is taken back when the load of the
+ * whole cluster has fitted half of the lead node for a long wait, or when the load plainly makes no use of
+ * it. Each reversal doubles that wait.
  *
  * The metadata leader hands out all timestamps, and that work cannot move. load.c takes its shards away like
  * those of any busy node. If it stays full, it is *spared*: the clients of spilled databases should avoid it.
@@ -19,23 +22,22 @@
 #include "rules.h"
 
 #include <inttypes.h>
-#include <math.h>
 
-#define RELIEVED_US (75 * LOAD_PERCENT)
 #define REGATHER_US (50 * LOAD_PERCENT)
-#define TRIAL_FOLLOWS 2u
+#define SPREAD_FOLLOWS 2u    /* for the other clients to move, once a third of them have */
+#define SETTLE_FOLLOWS 3u    /* for a move or a spill to take effect */
 #define RECONNECT_FOLLOWS 4u /* for the clients of a database that has moved */
-#define RESIZE_FOLLOWS 4u    /* for the moves after a node has joined or left */
 #define DOUBLINGS_MAX 6u
 #define BATCH_RATE 50u /* requests a second */
 #define SHARE_MIN 0.02 /* of its node's load; a smaller database is not worth moving */
-/* As multiples of the rate before the step: */
-#define RATE_MUCH_BETTER 1.1
-#define RATE_BETTER 1.05
-#define RATE_SAME 0.95
-#define RATE_WORSE 0.9
-#define RATE_GONE 0.1
-#define RATE_CHANGE 0.25
+/* Clients spread below the first share of writes among the requests, and come back at the second. The
+ * benchmarks' applications have 12 to 20 %, their queues about 52 %, and TPC-B has 80 %. */
+#define WRITES_PERCENT 35u
+#define WRITES_PERCENT_BACK 45u
+/* A step makes requests costlier, so the region must have room for this multiple of its present work. */
+#define HEADROOM 1.25
+#define HEADROOM_TO_SPILL 1.5 /* with short requests */
+#define HEADROOM_FOR_WRITERS 3
 
 static struct node_heat *heat_of(struct meta_sched *m, uint64_t node_id)
 {
@@ -52,92 +54,141 @@ static uint64_t unchanged_ms(const struct meta_sched *m, const struct lead_state
     return (loop_now_ns(m->server->loop) - x->changed_ns) / 1000000;
 }
 
+/* ---- the shape of a database's load ---- */
+
+/* Whether a call to another node would add much to most of its requests. */
+static bool has_short_requests(const struct lead_state *x)
+{
+    return x->sums.rate >= BATCH_RATE && x->sums.short_rate * 2 > x->sums.rate;
+}
+
+static bool has_writes(const struct lead_state *x, uint64_t percent)
+{
+    return has_short_requests(x) && x->sums.short_write_rate * 100 >= x->sums.rate * percent;
+}
+
+static bool has_clients_at(const struct meta_sched *m, const struct lead_state *x, uint64_t node_id)
+{
+    return has_short_requests(x) &&
+           follow_is_most(x->sums.votes[sched_node_index(m->view, node_id)], x->sums.vote_count);
+}
+
+/* Such clients would pay a round trip for each statement at any other node. */
+static bool has_writers_at_lead(const struct meta_sched *m, const struct lead_state *x)
+{
+    return has_writes(x, WRITES_PERCENT) && has_clients_at(m, x, x->plan.node_id);
+}
+
+/* ---- the nodes for its clients ---- */
+
+static bool is_in_region(const struct meta_sched *m, const struct lead_state *x,
+                         const Sherd__V1__NodeDesc *n)
+{
+    const Sherd__V1__NodeDesc *lead = sched_node(m->view, x->plan.node_id);
+    struct slice here = placement_region_of(n->locality);
+    struct slice there = placement_region_of(lead != NULL ? lead->locality : "");
+    return here.len == 0 || there.len == 0 || slice_eq(here, there);
+}
+
+/* A node must have the replicas for two thirds of the requests to get clients, and for half to keep them. */
+void spill_choose_client_nodes(struct meta_sched *m, struct lead_state *x)
+{
+    bool has_load = x->sums.rate >= BATCH_RATE;
+    struct buf chosen = {0};
+    for (size_t i = 0; (has_load || x->plan.spreads_clients) && i < m->view->node_count; i++) {
+        const Sherd__V1__NodeDesc *n = m->view->nodes[i];
+        uint64_t id = n->address->node_id;
+        bool is_listed = gather_has_client_node(x, id);
+        bool has_replicas = is_listed;
+        if (has_load) {
+            has_replicas = x->sums.replicated[i] * 6 >= x->sums.rate * (is_listed ? 3 : 4);
+        }
+        if ((has_replicas || x->plan.has_spilled || id == x->plan.node_id) && n->role_router &&
+            is_in_region(m, x, n)) {
+            buf_put_u64(&chosen, id);
+        }
+    }
+    buf_deinit(&x->client_nodes);
+    x->client_nodes = chosen;
+}
+
+/* Whether one of those nodes has clearly more room than the full one. */
+static bool has_room_for_clients(struct meta_sched *m, const struct lead_state *x, uint64_t full)
+{
+    for (size_t at = 0; at < x->client_nodes.len; at += sizeof(uint64_t)) {
+        uint64_t id = get_u64(x->client_nodes.data + at);
+        if (id != full && place_node_takes(m, id) && load_has_more_room(m, id, full)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* ---- taking a step back ---- */
 
 static void reverse(struct meta_sched *m, struct lead_state *x, uint64_t node_id, const char *why)
 {
-    if (x->plan.has_spilled) {
-        LOGI("scheduler", "the leaders of database %u gather again: %s", x->plan.database_id, why);
+    if (x->plan.has_spilled || x->plan.spreads_clients) {
+        LOGI("scheduler", "the %s of database %u gather again: %s",
+             x->plan.has_spilled ? "leaders" : "clients", x->plan.database_id, why);
     } else if (place_node_takes(m, node_id)) {
         gather_move(m, x, node_id, why);
     }
-    x->plan.has_spilled = false;
-    x->plan.left_node = x->plan.trial_rate = 0;
+    x->plan.has_spilled = x->plan.spreads_clients = false;
+    x->plan.left_node = x->useless_ms = x->clients_due_ns = 0;
+    x->is_barred = false;
     x->plan.reversals += x->plan.reversals < DOUBLINGS_MAX;
     x->changed_ns = loop_now_ns(m->server->loop);
     x->pull = (struct follow_pull){0};
 }
 
-/* A pause of the load says nothing about the step on trial. */
-static bool has_paused(const struct lead_state *x)
+static bool has_lasted(const struct meta_sched *m, uint64_t *ms, bool holds, unsigned follows)
 {
-    return x->sums.rate < BATCH_RATE &&
-           (double)x->sums.rate < RATE_GONE * (double)x->plan.trial_rate;
+    *ms = holds ? *ms + m->elapsed_ms : 0;
+    return *ms >= follows * m->server->options.follow_ms;
 }
 
-/* Whether the step has yet to take effect. The trial's clock stands still meanwhile. */
-static bool is_pending(const struct meta_sched *m, const struct lead_state *x)
+static void review_move(struct meta_sched *m, struct lead_state *x)
 {
-    if (x->plan.has_spilled) {
-        /* Buckets always count as at the lead node, and a pull fades long after the clients have left. */
-        return x->sums.rate_at_lead == x->sums.rate && x->pull.node == x->plan.node_id &&
-               follow_is_ripe(m, &x->pull);
+    uint64_t left = x->plan.left_node;
+    bool is_alone = left != x->plan.node_id && has_clients_at(m, x, left);
+    if (has_lasted(m, &x->useless_ms, is_alone, RECONNECT_FOLLOWS)) {
+        reverse(m, x, left, "its clients have not followed");
+        x->is_barred = true;
     }
-    if (x->sums.rate_at_lead * 3 < x->sums.rate * 2) {
-        return unchanged_ms(m, x) < wait_ms(m, x);
-    }
-    return x->pull.node == x->plan.left_node &&
-           unchanged_ms(m, x) < RECONNECT_FOLLOWS * m->server->options.follow_ms;
 }
 
-/* Whether a node has joined or left, and replicas have been moving ever since. */
-static bool is_resizing(const struct meta_sched *m)
+static void review_spread(struct meta_sched *m, struct lead_state *x)
 {
-    uint64_t since_ms = (loop_now_ns(m->server->loop) - m->leads->unsettled_ns) / 1000000;
-    return m->leads->unsettled_ns != 0 && since_ms < m->server->options.follow_ms / 3;
+    if (has_lasted(m, &x->useless_ms, has_writes(x, WRITES_PERCENT_BACK), 1)) {
+        reverse(m, x, 0, "most of its requests write");
+    } else if (has_clients_at(m, x, x->plan.node_id) &&
+               has_room_for_clients(m, x, x->plan.node_id)) {
+        x->clients_due_ns =
+            loop_now_ns(m->server->loop) + ms_to_ns(SPREAD_FOLLOWS * m->server->options.follow_ms);
+    }
 }
 
-/* Large copies take hours, and a harmful step must not stay for so long. */
-static void note_resizing(struct meta_sched *m)
+/* A spill is useless if one shard still has most of the load, or if its writers only wait for calls. */
+static void review_spill(struct meta_sched *m, struct lead_state *x)
 {
-    struct lead_state *cluster = m->leads;
-    uint64_t now_ns = loop_now_ns(m->server->loop);
-    if (cluster->nodes != 0 && cluster->nodes != m->good_nodes) {
-        cluster->resized_ns = cluster->unsettled_ns = now_ns;
-    } else if (is_resizing(m) && m->moves + m->workers[SCHED_REPAIR] > 0 &&
-               now_ns - cluster->resized_ns <
-                   ms_to_ns(RESIZE_FOLLOWS * m->server->options.follow_ms)) {
-        cluster->unsettled_ns = now_ns;
-    }
-    cluster->nodes = m->good_nodes;
-}
-
-static void judge(struct meta_sched *m, struct lead_state *x)
-{
-    uint64_t follow_ms = m->server->options.follow_ms;
-    if (is_resizing(m)) { /* A dip is not this step's, so its trial begins anew. */
-        x->trial_ms = x->worse_ms = 0;
-        x->failed_nodes = m->good_nodes;
-    }
-    if (has_paused(x) || is_pending(m, x)) {
+    const struct sched_shard *busiest = x->sums.busiest;
+    uint64_t lead = x->plan.node_id, left = x->plan.left_node;
+    bool has_moved = has_short_requests(x) && !has_clients_at(m, x, lead);
+    bool is_full = has_moved && heat_of(m, busiest->leader_node)->busy_us >= LOAD_FULL_US;
+    bool is_whole = is_full && follow_is_most(busiest->load.request_rate, x->sums.rate);
+    bool is_waiting = has_moved && !is_full && x->has_scattered_writers &&
+                      load_would_fit(m, lead, HEADROOM_FOR_WRITERS * LOAD_FULL_US);
+    if (!has_lasted(m, &x->useless_ms, is_whole || is_waiting, is_whole ? SETTLE_FOLLOWS : 1) ||
+        bug_on(BUG_LEAD_KEEPS_SPILL)) {
         return;
     }
-    double gain = x->rate / (double)x->plan.trial_rate;
-    x->trial_ms += m->elapsed_ms;
-    x->worse_ms = gain < RATE_WORSE && !is_resizing(m) ? x->worse_ms + m->elapsed_ms : 0;
-    x->better_ms = gain > RATE_MUCH_BETTER ? x->better_ms + m->elapsed_ms : 0;
-    if (x->trial_ms < TRIAL_FOLLOWS * follow_ms && x->worse_ms + x->better_ms < follow_ms / 2) {
-        return;
+    reverse(m, x, 0, "its load does not divide");
+    x->is_barred = true;
+    if (x->sums.follower_rate * 10 >= x->sums.rate && !has_writes(x, WRITES_PERCENT)) {
+        x->plan.spreads_clients = true; /* The followers serve reads, so the first step stays. */
+        x->plan.left_node = left;
     }
-    bool is_relieved = !x->plan.has_spilled || (x->sums.leader_busy_us < RELIEVED_US &&
-                                                heat_of(m, x->plan.left_node)->full_ms == 0);
-    if (gain >= (is_relieved ? RATE_SAME : RATE_BETTER) || bug_on(BUG_LEAD_KEEPS_SPILL)) {
-        x->plan.trial_rate = x->failures = 0;
-        return;
-    }
-    x->failures++;
-    x->failed_rate = x->plan.trial_rate;
-    reverse(m, x, x->plan.left_node, "spreading the load has not helped");
 }
 
 /* A cluster that has never been gathered needs less margin, and waits only for follow_ms. */
@@ -167,24 +218,23 @@ static bool is_batch_job(const struct sched_shard *ss)
     return ss->load.has_costly_txn && ss->load.request_rate < BATCH_RATE;
 }
 
-/* The load may have dropped by chance during a trial, so one that has failed is repeated once. */
-static bool may_try(const struct meta_sched *m, const struct lead_state *x)
+static bool is_barred(const struct meta_sched *m, const struct lead_state *x)
 {
-    bool is_as_before =
-        fabs(x->rate - (double)x->failed_rate) < RATE_CHANGE * (double)x->failed_rate;
-    bool is_barred = x->failures > 0 && x->failed_nodes == m->good_nodes &&
-                     (unchanged_ms(m, x) < wait_ms(m, x) || (x->failures > 1 && is_as_before));
-    return x->sums.busiest != NULL && !is_batch_job(x->sums.busiest) && !x->plan.has_spilled &&
-           x->plan.trial_rate == 0 && !is_barred;
+    return x->is_barred && unchanged_ms(m, x) < wait_ms(m, x);
 }
 
-static void begin_trial(struct meta_sched *m, struct lead_state *x, uint64_t full_node)
+static bool may_step(const struct meta_sched *m, const struct lead_state *x)
+{
+    return x->sums.busiest != NULL && !is_batch_job(x->sums.busiest) && !x->plan.has_spilled &&
+           !is_barred(m, x);
+}
+
+static void begin_step(struct meta_sched *m, struct lead_state *x, uint64_t full_node)
 {
     x->plan.left_node = full_node;
-    x->failed_nodes = m->good_nodes; /* Another metadata leader lacks this, and may try again. */
-    x->plan.trial_rate = m->server->options.is_eager ? 0 : (uint64_t)x->rate;
-    x->trial_ms = x->worse_ms = x->better_ms = m->fits_ms = heat_of(m, full_node)->full_ms = 0;
-    x->changed_ns = m->tried_ns = loop_now_ns(m->server->loop);
+    x->is_barred = false;
+    x->useless_ms = m->fits_ms = heat_of(m, full_node)->full_ms = 0;
+    x->changed_ns = loop_now_ns(m->server->loop);
 }
 
 /* The least busy node that could lead the database, if it has clearly more room than `from`; or 0. */
@@ -202,25 +252,65 @@ static uint64_t choose_target(struct meta_sched *m, const struct lead_state *x, 
     return best;
 }
 
-/* A spill burdens all nodes, so half of the others must have room, and earlier trials must be over. */
-static bool may_spill(struct meta_sched *m, uint64_t from)
+/* How many times their present work the region's nodes could do before all are as busy as the full one. */
+static double headroom(struct meta_sched *m, const struct lead_state *x, uint64_t full)
 {
-    const struct meta_server_options *o = &m->server->options;
-    int balance = 0;
+    int64_t loops = 0, used_us = 1, full_us = heat_of(m, full)->busy_us;
+    bool has_room = false;
     for (size_t i = 0; i < m->view->node_count; i++) {
         uint64_t id = m->view->nodes[i]->address->node_id;
-        if (id != from && place_node_takes(m, id)) {
-            balance += load_has_more_room(m, id, from) ? 1 : -1;
+        if (place_node_takes(m, id) && is_in_region(m, x, m->view->nodes[i])) {
+            loops += heat_of(m, id)->loops;
+            used_us += heat_of(m, id)->loops * heat_of(m, id)->busy_us;
+            has_room |= id != full && load_has_more_room(m, id, full);
         }
     }
-    uint64_t since_ms = (loop_now_ns(m->server->loop) - m->tried_ns) / 1000000;
-    return balance >= 0 && (m->tried_ns == 0 || since_ms > (TRIAL_FOLLOWS + 1) * o->follow_ms);
+    if (has_room && full_us < LOAD_FULL_US && !has_short_requests(x)) {
+        return HEADROOM; /* What it lacks is disk reads. */
+    }
+    return has_room ? (double)(loops * full_us) / (double)used_us : 0;
+}
+
+static double headroom_to_spill(const struct meta_sched *m, const struct lead_state *x)
+{
+    if (has_writers_at_lead(m, x)) {
+        return HEADROOM_FOR_WRITERS;
+    }
+    return has_short_requests(x) ? HEADROOM_TO_SPILL : HEADROOM;
+}
+
+/* The next step of a full node's busiest database. */
+static void spread_or_spill(struct meta_sched *m, struct lead_state *x, uint64_t full)
+{
+    uint64_t now_ns = loop_now_ns(m->server->loop);
+    double room = headroom(m, x, full);
+    if (!x->plan.spreads_clients && !has_writes(x, WRITES_PERCENT) && room >= HEADROOM &&
+        has_room_for_clients(m, x, full)) {
+        LOGI("scheduler", "node %" PRIu64 " is full: database %u spreads its clients", full,
+             x->plan.database_id);
+        begin_step(m, x, full);
+        x->plan.spreads_clients = true;
+    } else if (now_ns >= x->clients_due_ns && room >= headroom_to_spill(m, x) &&
+               choose_target(m, x, full) != 0) {
+        LOGI("scheduler", "node %" PRIu64 " is full: database %u spills over the other nodes", full,
+             x->plan.database_id);
+        begin_step(m, x, full);
+        x->plan.has_spilled = x->plan.spreads_clients = true;
+        x->has_scattered_writers = has_writers_at_lead(m, x);
+        m->shed_ns = now_ns;
+    }
 }
 
 static bool burdens(const struct lead_state *x, uint64_t node_id)
 {
     return x->sums.busiest != NULL &&
            (x->plan.node_id == node_id || x->sums.busiest->leader_node == node_id);
+}
+
+static bool is_on_its_way(const struct meta_sched *m, const struct lead_state *x)
+{
+    return x->plan.left_node != 0 &&
+           unchanged_ms(m, x) < SETTLE_FOLLOWS * m->server->options.follow_ms;
 }
 
 /* Its busiest database never moves as a whole, since that would only pass the trouble on. */
@@ -242,21 +332,21 @@ static void relieve(struct meta_sched *m, uint64_t node_id)
             continue;
         }
         double share = (double)x->sums.cpu_us / (double)all_us;
-        uint64_t to = share >= SHARE_MIN && may_try(m, x) ? choose_target(m, x, node_id) : 0;
+        bool may_move = share >= SHARE_MIN && may_step(m, x) && !is_on_its_way(m, x);
+        uint64_t to = may_move ? choose_target(m, x, node_id) : 0;
         if (to != 0) {
             int64_t shifted_us = (int64_t)(share * (double)(busy_us - heat_of(m, to)->busy_us));
             source->busy_us -= shifted_us;
             heat_of(m, to)->busy_us += shifted_us;
-            begin_trial(m, x, node_id);
+            begin_step(m, x, node_id);
+            m->shed_ns = x->changed_ns;
             gather_move(m, x, to, "the previous one is full");
         }
     }
-    if (busiest != NULL && may_spill(m, node_id) && may_try(m, busiest) &&
-        choose_target(m, busiest, node_id) != 0) {
-        LOGI("scheduler", "node %" PRIu64 " is full: database %u spills over the other nodes",
-             node_id, busiest->plan.database_id);
-        begin_trial(m, busiest, node_id);
-        busiest->plan.has_spilled = true;
+    uint64_t settle_ns = ms_to_ns(SETTLE_FOLLOWS * m->server->options.follow_ms);
+    bool has_settled = m->shed_ns == 0 || loop_now_ns(m->server->loop) > m->shed_ns + settle_ns;
+    if (busiest != NULL && has_settled && may_step(m, busiest)) {
+        spread_or_spill(m, busiest, node_id);
     }
 }
 
@@ -318,20 +408,25 @@ void spill_spare_metadata_leader(struct meta_sched *m)
 
 void spill_decide(struct meta_sched *m)
 {
-    double elapsed = (double)m->elapsed_ms, memory = (double)m->server->options.follow_ms / 6;
     note_total_load(m);
-    note_resizing(m);
     EACH_LEAD(m, x)
     {
-        double now = has_paused(x) ? x->rate : (double)x->sums.rate;
-        x->rate = x->rate == 0 ? now : (x->rate * memory + now * elapsed) / (memory + elapsed);
-        if (x->plan.left_node != 0 && m->fits_ms >= wait_ms(m, x)) {
+        if (x->plan.left_node == 0) {
+            if (unchanged_ms(m, x) >= 4 * wait_ms(m, x)) {
+                x->plan.reversals = 0;
+            }
+        } else if (m->fits_ms >= wait_ms(m, x)) {
             reverse(m, x, m->leads->plan.node_id, "the load fits one node");
-        } else if (x->plan.trial_rate != 0) {
-            judge(m, x);
-        } else if (x->plan.left_node == 0 && unchanged_ms(m, x) >= 4 * wait_ms(m, x)) {
-            x->plan.reversals = 0;
+        } else if (x->plan.has_spilled) {
+            review_spill(m, x);
+        } else if (x->plan.spreads_clients) {
+            review_spread(m, x);
+        } else {
+            review_move(m, x);
         }
+        x->stays_gathered =
+            is_barred(m, x) ||
+            (has_writers_at_lead(m, x) && headroom(m, x, x->plan.node_id) < HEADROOM_FOR_WRITERS);
     }
     for (size_t i = 0; i < m->view->node_count; i++) {
         uint64_t node_id = m->view->nodes[i]->address->node_id;

@@ -109,12 +109,11 @@ static char **list_nodes(struct router *r, const struct session *s, struct arena
                          size_t *out_count, char **out_lead)
 {
     struct lead lead = lead_of_database(r->meta, session_database_id(s));
-    struct node_list l = {r->config,
-                          a,
-                          ARENA_ARRAY(a, char *, NODES_MAX),
-                          0,
-                          lead.has_spilled ? 0 : lead.node_id,
-                          arena_strdup(a, "")};
+    /* Without a lead node, a pool uses all nodes, wherever they are. */
+    bool uses_all = (lead.spreads_clients || lead.has_spilled) && !nodes_span_regions(r->meta);
+    struct node_list l = {
+        r->config,          a, ARENA_ARRAY(a, char *, NODES_MAX), 0, uses_all ? 0 : lead.node_id,
+        arena_strdup(a, "")};
     meta_scan(r->meta, slice_str("node/"), list_node, &l);
     *out_count = l.count;
     *out_lead = l.lead;

@@ -1,11 +1,11 @@
 /*
- * lead_sim: what lead nodes and spills do to throughput, under the cost model of scale_sim.
+ * lead_sim: what lead nodes, spread clients and spills do to throughput, under the cost model of scale_sim.
  *
  *   lead_sim rise transfers|reads SEED   one database on three nodes gets ever more clients
  *   lead_sim databases NODES SEED        the rate of as many busy databases as there are nodes
  *   lead_sim apart NODES SEED            the same, with the metadata on a further node
  *
- * Clients connect as a balancer would send them: to the lead node, or to any once their database has spilled.
+ * Clients connect as a balancer would send them: to the lead node, or to any once their database spreads them.
  * The scheduler needs minutes, so the nodes are slowed down while it works. Basic blocks are not counted;
  * each statement has a fixed price instead.
  */
@@ -62,9 +62,6 @@ static void make_database(struct fiber *f, void *arg)
 static struct status *transact(struct fiber *f, struct scale_client *c, int id)
 {
     int table = (int)loop_random_below(fiber_loop(f), (uint64_t)tables);
-    if (c->session == NULL) {
-        TRY(scale_sql(f, c, "SET sherd.read_leases = off"));
-    }
     if (is_reading) {
         return scale_sql(f, c, "SELECT v FROM t%d WHERE id = %d", table, id);
     }
@@ -84,7 +81,7 @@ static void run_client(struct fiber *f, void *arg)
     size_t index = (size_t)(c - c->database->clients);
     for (;;) {
         struct lead lead = lead_of_database(scale.nodes[0].meta, c->database->id);
-        size_t at = lead.has_spilled ? index % scale.options.data_nodes : lead.node_id - 1;
+        size_t at = lead.spreads_clients ? index % scale.options.data_nodes : lead.node_id - 1;
         if (scale.nodes[at].loop != fiber_loop(f)) {
             fiber_spawn(scale.nodes[at].loop, FIBER_STACK_LARGE, run_client, c);
             return;
@@ -125,7 +122,7 @@ static double measure(uint64_t ms)
     return rate;
 }
 
-/* Each stage is measured at its start, before the scheduler reacts, and after any trial has ended. */
+/* Each stage is measured at its start, before the scheduler reacts, and again afterwards. */
 static void rise(void)
 {
     for (int i = 0; i < PRICE_COUNT; i++) {

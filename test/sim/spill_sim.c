@@ -115,15 +115,21 @@ static struct status *request(struct fiber *f, struct client *c)
     return NULL;
 }
 
+static bool answers_lead(const struct scale_node *n)
+{
+    SCOPED_ARENA(a);
+    struct lead_plans plans = lead_plans_read(n->meta, a);
+    return lead_prefers(n->meta, &plans, database_id, n->id);
+}
+
 static void run_client(struct fiber *f, void *arg)
 {
     struct client *c = arg;
-    scale_must(scale_sql(f, &c->sql, "SET sherd.read_leases = off"), "SET");
     for (;;) {
         struct lead lead = lead_of_database(c->sql.node->meta, database_id);
-        bool is_wanted = ignores_lead ? !c->is_extra
-                                      : lead_prefers(lead, c->sql.node->id) &&
-                                            !(c->is_extra && lead.has_spilled);
+        bool is_wanted = ignores_lead
+                             ? !c->is_extra
+                             : answers_lead(c->sql.node) && !(c->is_extra && lead.spreads_clients);
         if (!is_wanted || is_paused) {
             scale_must(fiber_sleep(f, 2 * SCALE_SECOND), "sleep");
             continue;
@@ -192,7 +198,7 @@ static struct step run_step(int number)
     for (size_t i = 0; i < node_count; i++) {
         printf(" %3.0f/%zu%c",
                (double)(scale.nodes[i].at[0].thread.busy_ns - busy_ns[i]) / 1e7 / STEP_S,
-               leaders[i], ignores_lead || lead_prefers(lead, i + 1) ? '*' : ' ');
+               leaders[i], ignores_lead || answers_lead(&scale.nodes[i]) ? '*' : ' ');
     }
     printf("\n");
     (void)fflush(stdout);
@@ -232,7 +238,6 @@ static void judge(const struct step *steps, double before)
     }
 }
 
-/* The trial must have ended while there was load. Otherwise it takes the pause for a failure. */
 static void pause_load(void)
 {
     for (int i = 0; i < 2 * SETTLE_STEPS; i++) {

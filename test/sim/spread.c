@@ -204,6 +204,8 @@ static void client_run(struct fiber *f, struct cluster_node *n, void *arg)
     (void)arg;
     struct client c;
     client_init(&c, n);
+    /* These runs are about leaders. spill_sim and lead_sim have followers that serve reads. */
+    sql_must(f, &c, NULL, "SET sherd.read_leases = off");
     for (;;) {
         uint64_t began_ns = now();
         client_begin(f, &c);
@@ -218,7 +220,7 @@ static void client_run(struct fiber *f, struct cluster_node *n, void *arg)
             }
         }
         uint64_t took_ms = (now() - began_ns) / 1000000;
-        /* A single node could not keep the pace, so a spill raises the rate. */
+        /* A single node could not keep the pace, so a split raises the rate. */
         uint64_t ms = is_whole(n) ? pace_ms * 3 / 2 : pace_ms;
         pause_ms(f, took_ms < ms ? ms - took_ms : 1);
     }
@@ -295,7 +297,7 @@ static void await_hot_spot(struct fiber *f, struct client *c, const char *patter
 
 static void hot(struct fiber *f, struct client *c)
 {
-    pace_ms = 10; /* That is too much for read leases, too. */
+    pace_ms = 10;
     start_load(f, c);
     load = LOAD_ONE_ROW;
     await_hot_spot(f, c, "%the row (id)=(7) of table sherd.public.t%");

@@ -652,7 +652,7 @@ void put_node(uint64_t node_id, Sherd__V1__NodeState state, const char *locality
     d.locality = place;
     d.version = none;
     d.state = state;
-    d.role_shard = true;
+    d.role_shard = d.role_router = true;
     d.role_metadata = node_id <= w.voter_count;
     put_message(META_PREFIX_NODE, node_id, &d);
 }

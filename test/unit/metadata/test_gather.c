@@ -31,6 +31,10 @@ static struct model {
     double oracle_cost;   /* of the metadata leader's own work, as a part of the demand */
     bool has_reports;     /* Database 0 gets few requests. The others' clients follow their lead. */
     bool has_leases;      /* Each replica serves a third of the requests. */
+    double read_share;    /* of the work, which goes to all replicas once the clients spread */
+    double write_share;   /* of the requests */
+    bool follows_lead;    /* The clients are where /lead sends them, instead of at client_node. */
+    double spread_demand; /* not 0: the demand while they are spread, since they wait for calls */
     bool has_cold_leaders; /* They spend next to no time on a shard. */
     double served;         /* the result: how much of the demand */
 } model;
@@ -38,6 +42,18 @@ static struct model {
 static struct lead lead(uint32_t database)
 {
     return lead_of_database(w.nodes[observer].client, DATABASE + database);
+}
+
+/* The nodes that answer /lead for database 0, with bit n for node n. */
+static unsigned client_nodes(void)
+{
+    SCOPED_ARENA(a);
+    struct lead_plans plans = lead_plans_read(w.nodes[observer].client, a);
+    unsigned nodes = 0;
+    for (unsigned n = 1; n <= w.node_count; n++) {
+        nodes |= (unsigned)lead_prefers(w.nodes[observer].client, &plans, DATABASE, n) << n;
+    }
+    return nodes;
 }
 
 /* The node that leads all shards of the database, or 0. */
@@ -74,23 +90,34 @@ static uint32_t noisy(double value)
 static void run_for(int seconds)
 {
     for (; seconds > 0; seconds--) {
-        double busy[NODES + 1] = {0}, most = 1, each = model.demand / (double)fake_count;
+        if (model.follows_lead) {
+            model.client_node = lead(0).spreads_clients ? 0 : lead(0).node_id;
+        }
+        bool is_spread = model.client_node == 0;
+        double demand = is_spread && model.spread_demand > 0 ? model.spread_demand : model.demand;
+        double busy[NODES + 1] = {0}, most = 1, each = demand / (double)fake_count;
+        double leased = is_spread ? each * model.read_share : 0;
         if (model.oracle_cost > 0) {
             busy[world_leader(&w)] = model.oracle_cost * model.demand;
         }
         for (uint32_t i = 0; i < fake_count; i++) {
             double *sum = &busy[fakes[i].leader];
-            *sum += each * (common_leader(i % model.databases) != 0 ? 1 : model.spread_cost);
+            *sum +=
+                (each - leased) * (common_leader(i % model.databases) != 0 ? 1 : model.spread_cost);
+            for (size_t r = 0; r < 3; r++) {
+                busy[fakes[i].replicas[r].node] += leased / 3;
+            }
             most = *sum > most ? *sum : most;
         }
-        model.served = model.demand / most;
+        model.served = demand / most;
         for (size_t n = 1; n <= NODES; n++) {
             first_loop_us[n] = noisy(busy[n] / most * 1e6);
         }
         for (uint32_t i = 0; i < fake_count; i++) {
             struct fake *k = &fakes[i];
             k->load.requests = noisy(each / most * 1e4);
-            k->load.leased = model.has_leases ? k->load.requests / 3 : 0;
+            k->load.leased = model.has_leases || leased > 0 ? k->load.requests / 3 : 0;
+            k->load.writes = (uint32_t)(k->load.requests * model.write_share);
             k->load.cpu_us = model.has_cold_leaders ? 1000 : noisy(each / most * 4e5);
             k->load.table = TABLE + i % model.databases;
             k->load.node = model.client_node != 0 ? (uint32_t)model.client_node : 1 + i % 3;
@@ -263,7 +290,96 @@ static const char *an_upgraded_cluster_gathers_once_its_load_fits(void)
     return NULL;
 }
 
-/* ---- spills ---- */
+/* ---- spread clients and spills ---- */
+
+static void begin_busy(size_t nodes, uint32_t shards, double read_share, double write_share)
+{
+    begin_with(nodes, 1, shards);
+    model.demand = 1.5;
+    model.read_share = read_share;
+    model.write_share = write_share;
+    model.follows_lead = true;
+}
+
+static const char *readers_spread_and_come_back_while_the_leaders_stay(void)
+{
+    begin_busy(3, SHARDS, 0.9, 0.1);
+    EXPECT(rests_for(60) && client_nodes() == 0b1110 && model.served > 1.4);
+    model.follows_lead = false;
+    model.client_node = 2; /* by chance */
+    model.demand = 0.7;
+    EXPECT(rests_for(40) && lead(0).node_id == 1);
+    model.follows_lead = true;
+    EXPECT(rests_for(220) && client_nodes() == 0b1110);
+    model.demand = 0.3;
+    EXPECT(rests_for(190) && client_nodes() == 0b1110);
+    EXPECT(rests_for(20) && client_nodes() == 0b10);
+    return NULL;
+}
+
+static const char *clients_spread_only_to_replicas_in_the_region(void)
+{
+    begin_busy(5, 1, 0.9, 0.1);
+    uint64_t far = fakes[0].replicas[2].node, near = fakes[0].replicas[1].node;
+    for (uint64_t n = 1; n <= 5; n++) {
+        put_node(n, SHERD__V1__NODE_STATE__NODE_LIVE, n == far ? "region=us" : "region=eu");
+    }
+    model.demand = 1.2;
+    EXPECT(rests_for(60) && client_nodes() == (0b10u | 1u << near));
+    return NULL;
+}
+
+static const char *a_new_metadata_leader_keeps_the_clients_spread(void)
+{
+    begin_busy(3, SHARDS, 0.9, 0.1);
+    run_for(20);
+    model.demand = 0;
+    world_kill(&w, 1, 100);
+    world_boot(&w, 1);
+    run_for(20);
+    EXPECT(client_nodes() == 0b1110 && !lead(0).has_spilled);
+    return NULL;
+}
+
+static const char *writers_stay_at_the_lead_node_and_return_to_it(void)
+{
+    begin_busy(3, SHARDS, 0.9, 0.4);
+    EXPECT(rests_for(60) && client_nodes() == 0b10);
+    model.write_share = 0.3;
+    EXPECT(rests_for(5) && client_nodes() == 0b1110);
+    model.write_share = 0.4;
+    EXPECT(rests_for(30) && client_nodes() == 0b1110);
+    model.write_share = 0.5;
+    EXPECT(rests_for(15) && client_nodes() == 0b10);
+    return NULL;
+}
+
+static const char *writers_spill_over_many_nodes_unless_they_only_wait(void)
+{
+    begin_busy(6, SHARDS, 0, 0.8);
+    model.demand = 2.5;
+    run_for(120);
+    EXPECT(lead(0).has_spilled && model.served > 2.3);
+    model.spread_demand = 0.7;
+    run_for(25);
+    EXPECT(!lead(0).has_spilled && client_nodes() == 0b10);
+    return NULL;
+}
+
+static const char *a_spill_of_one_shard_is_undone(void)
+{
+    for (int has_leases = 0; has_leases < 2; has_leases++) {
+        if (has_leases) {
+            end();
+        }
+        begin_busy(3, 1, has_leases ? 0.4 : 0, 0.1);
+        run_for(45);
+        EXPECT(lead(0).has_spilled);
+        run_for(30);
+        EXPECT(rests_for(200) && is_gathered(0) && client_nodes() == (has_leases ? 0b1110 : 0b10));
+    }
+    return NULL;
+}
 
 static const char *a_full_node_spills_and_regathers_ever_later(void)
 {
@@ -284,54 +400,16 @@ static const char *a_full_node_spills_and_regathers_ever_later(void)
     return NULL;
 }
 
-static const char *a_spill_that_lowers_the_rate_is_undone(void)
-{
-    begin_with(3, 1, SHARDS);
-    model.spread_cost = 4;
-    model.demand = 2;
-    int slow_s = 0;
-    for (int i = 0; i < 60; i++) {
-        run_for(1);
-        slow_s += model.served < 0.99;
-    }
-    EXPECT(slow_s > 0 && slow_s <= 12 && is_gathered(0));
-    return NULL;
-}
-
-static void run_until_it_spills(void)
-{
-    for (int i = 0; i < 30 && !lead(0).has_spilled; i++) {
-        run_for(1);
-    }
-}
-
-static const char *a_trial_waits_while_the_load_pauses(void)
+static const char *a_spill_outlasts_a_pause_and_a_change_of_the_load(void)
 {
     begin_with(3, 1, SHARDS);
     model.demand = 2;
-    run_until_it_spills();
-    run_for(6);
-    model.demand = 0.001;
-    run_for(40);
-    EXPECT(lead(0).has_spilled);
-    model.demand = 2;
-    for (int i = 0; i < 25; i++) {
+    run_for(25);
+    for (int i = 0; i < 80; i++) {
+        model.demand = i < 40 ? 0.001 : 0.6;
         run_for(1);
         EXPECT(lead(0).has_spilled);
     }
-    return NULL;
-}
-
-/* The work for each request doubles before the trial would have ended. */
-static const char *a_spill_that_has_helped_outlasts_a_change_of_the_load(void)
-{
-    begin_with(3, 1, SHARDS);
-    model.demand = 2;
-    run_until_it_spills();
-    run_for(14);
-    model.spread_cost *= 2;
-    run_for(15);
-    EXPECT(lead(0).has_spilled);
     return NULL;
 }
 
@@ -410,7 +488,7 @@ static const char *a_full_metadata_leader_loses_its_shards_and_clients(void)
     for (size_t i = 0; i < SHARDS; i++) {
         EXPECT(fakes[i].leader != oracle);
     }
-    EXPECT(!lead_prefers(lead(0), oracle) && lead_prefers(lead(0), oracle + 1));
+    EXPECT(client_nodes() == (0b1111110u ^ 1u << oracle));
     EXPECT(rests_for(60) && model.served > 1.9);
     model.demand = 0.2;
     run_for(230);
@@ -418,17 +496,17 @@ static const char *a_full_metadata_leader_loses_its_shards_and_clients(void)
     return NULL;
 }
 
-/* They stay while a pool keeps its connections, but their pull must not outlast its spreading. */
-static const char *leaders_leave_with_the_clients(void)
+/* A pool may keep its connections for long. */
+static const char *a_spill_waits_for_the_clients_to_spread(void)
 {
     begin_with(3, 1, SHARDS);
     model.spread_cost = 1;
     model.demand = 2;
     model.client_node = 1;
-    run_until_it_spills();
-    EXPECT(rests_for(60) && lead(0).has_spilled);
+    EXPECT(rests_for(90) && client_nodes() == 0b1110 && !lead(0).has_spilled);
     model.client_node = 0;
-    run_for(15);
+    EXPECT(rests_for(15));
+    run_for(25);
     EXPECT(model.served > 1.9 && rests_for(60));
     return NULL;
 }
@@ -494,56 +572,6 @@ static const char *a_busier_node_gets_only_idle_shards_by_number(void)
     return NULL;
 }
 
-/* The copies to the new node slow all requests down. */
-static void join_during_a_trial(void)
-{
-    begin_with(3, 1, SHARDS);
-    copy_ms = 8000;
-    model.spread_cost = 6;
-    model.demand = 2;
-    run_until_it_spills();
-    add_fourth_node();
-}
-
-static const char *a_trial_waits_for_the_moves_of_a_join(void)
-{
-    join_during_a_trial();
-    for (int i = 0; i < 60; i++) {
-        model.spread_cost = i < 10 ? 6 : 1;
-        run_for(1);
-        EXPECT(lead(0).has_spilled);
-    }
-    return NULL;
-}
-
-static const char *a_spill_that_fails_after_a_join_is_not_repeated_at_once(void)
-{
-    join_during_a_trial();
-    for (int i = 0; i < 90 && lead(0).has_spilled; i++) {
-        run_for(1);
-    }
-    for (int i = 0; i < 60; i++) {
-        EXPECT(!lead(0).has_spilled);
-        run_for(1);
-    }
-    return NULL;
-}
-
-static const char *a_failed_trial_is_repeated_after_a_join(void)
-{
-    begin_with(3, 1, SHARDS);
-    model.spread_cost = 6;
-    model.demand = 2;
-    run_until_it_spills();
-    run_for(15);
-    EXPECT(!lead(0).has_spilled);
-    add_fourth_node();
-    model.spread_cost = 1;
-    run_for(50);
-    EXPECT(lead(0).has_spilled);
-    return NULL;
-}
-
 /* A node that is starved of CPU time misses heartbeats. */
 static const char *a_full_node_is_not_idle_after_a_silence(void)
 {
@@ -574,13 +602,13 @@ static const char *waiting_for_the_disk_spills_too(void)
     return NULL;
 }
 
-/* The seed chooses the cluster and the load. A failed trial is repeated once, after 400 s. */
+/* The seed chooses the cluster and the load. */
 static const char *a_steady_load_comes_to_rest(void)
 {
     static const double demands[] = {0.3, 0.5, 0.6, 0.7, 0.75, 0.8, 0.85, 0.9, 1, 1.5, 3};
     begin_with(3 + seed % 4, 1 + (uint32_t)(seed % 3), SHARDS);
     model.demand = demands[seed % 11];
-    model.spread_cost = 1 + (double)(seed % 7) / 2;
+    model.spread_cost = 1 + (double)(seed % 7) / 6;
     run_for(600);
     EXPECT(rests_for(850));
     EXPECT(model.served >= 0.95 * (model.demand < 1 ? model.demand : 1));
@@ -657,22 +685,23 @@ static const struct scenario {
     SCENARIO(an_idle_database_follows_its_rule, NULL),
     SCENARIO(an_upgraded_cluster_gathers_once_its_load_fits, NULL),
     SCENARIO(a_full_node_spills_and_regathers_ever_later, "LEAD_NO_MARGIN"),
-    SCENARIO(a_spill_that_lowers_the_rate_is_undone, "LEAD_KEEPS_SPILL"),
-    SCENARIO(a_trial_waits_while_the_load_pauses, NULL),
-    SCENARIO(a_spill_that_has_helped_outlasts_a_change_of_the_load, NULL),
+    SCENARIO(readers_spread_and_come_back_while_the_leaders_stay, NULL),
+    SCENARIO(clients_spread_only_to_replicas_in_the_region, NULL),
+    SCENARIO(a_new_metadata_leader_keeps_the_clients_spread, NULL),
+    SCENARIO(writers_stay_at_the_lead_node_and_return_to_it, NULL),
+    SCENARIO(writers_spill_over_many_nodes_unless_they_only_wait, NULL),
+    SCENARIO(a_spill_of_one_shard_is_undone, "LEAD_KEEPS_SPILL"),
+    SCENARIO(a_spill_outlasts_a_pause_and_a_change_of_the_load, NULL),
     SCENARIO(whole_databases_move_first, NULL),
     SCENARIO(a_moved_database_waits_for_its_clients, NULL),
     SCENARIO(a_moved_database_draws_no_other_along, NULL),
     SCENARIO(a_rule_brings_a_moved_database_back, NULL),
     SCENARIO(a_load_of_four_nodes_is_served, NULL),
     SCENARIO(a_full_metadata_leader_loses_its_shards_and_clients, NULL),
-    SCENARIO(leaders_leave_with_the_clients, NULL),
+    SCENARIO(a_spill_waits_for_the_clients_to_spread, NULL),
     SCENARIO(replicas_stay_while_they_serve_leased_reads, NULL),
     SCENARIO(leased_replicas_outlast_a_cold_leader_and_a_pause, NULL),
     SCENARIO(a_busier_node_gets_only_idle_shards_by_number, NULL),
-    SCENARIO(a_trial_waits_for_the_moves_of_a_join, NULL),
-    SCENARIO(a_spill_that_fails_after_a_join_is_not_repeated_at_once, NULL),
-    SCENARIO(a_failed_trial_is_repeated_after_a_join, NULL),
     SCENARIO(a_full_node_is_not_idle_after_a_silence, NULL),
     SCENARIO(waiting_for_the_disk_spills_too, NULL),
     SCENARIO(a_steady_load_comes_to_rest, NULL),
