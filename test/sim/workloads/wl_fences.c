@@ -65,10 +65,18 @@ static bool is_read_served(struct fiber *f, struct client *c, const struct table
     q.follower = true;
     q.shard_id = shard_of(c, t);
     void *reply = NULL;
-    uint64_t outer = fiber_set_deadline(f, loop_clock_ns(c->node->loop) + SECOND / 2);
-    bool is_served =
-        !status_consume(meta_timestamp(f, c->node->meta, &q.ts)) &&
-        !status_consume(rpc_call(f, c->node->rpc, node_id, RPC_SHARD_READ, &q, c->arena, &reply));
+    uint64_t outer = fiber_set_deadline(f, loop_clock_ns(c->node->loop) + (3 * SECOND / 2));
+    bool is_served = false;
+    /* A follower refuses until the timestamp is closed, for which it asks once a second. */
+    bool goes_on = !status_consume(meta_timestamp(f, c->node->meta, &q.ts));
+    while (goes_on) {
+        struct status *st =
+            rpc_call(f, c->node->rpc, node_id, RPC_SHARD_READ, &q, c->arena, &reply);
+        is_served = st == NULL;
+        goes_on =
+            status_is(st, STATUS_NOT_LEADER) && !status_consume(fiber_sleep(f, ms_to_ns(100)));
+        status_free(st);
+    }
     fiber_set_deadline(f, outer);
     return is_served;
 }
