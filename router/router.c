@@ -41,7 +41,7 @@
 #include "session/tenant/quota.h"
 #include "session/tenant/tenant.h"
 #include "standby/roles.h"
-#include "stats/read_places.h"
+#include "txn/reads/read_places.h"
 #include "stats/stats.h"
 #include "stats/tenant_usage.h"
 #include "stream/upkeep.h"

@@ -27,7 +27,7 @@
 #include "exec/read/spans.h"
 #include "exec/trigger/triggers.h"
 #include "catalog/definition.h"
-#include "stats/read_places.h"
+#include "txn/reads/read_places.h"
 
 #include <math.h>
 #include <stdio.h>

@@ -5,9 +5,9 @@
 #ifndef ROUTER_OBSERVE_USAGE_H
 #define ROUTER_OBSERVE_USAGE_H
 
-#include "read_places.h"
 #include "router/env.h"
 #include "router_internal.h"
+#include "txn/reads/read_places.h"
 
 #include "base/loop/time_use.h"
 #include "sherd/v1/observe.pb-c.h"

@@ -5,9 +5,9 @@
 #include "base/buggify.h"
 #include "base/mem.h"
 #include "base/scoped.h"
+#include "reads/read_places.h"
 #include "runs.h"
 #include "sql/fragment_join.h"
-#include "stats/read_places.h"
 
 #include "sherd/v1/lease.pb-c.h"
 

@@ -4,7 +4,7 @@
 #include "base/buggify.h"
 #include "base/cpu.h"
 #include "cache_use.h"
-#include "historical.h"
+#include "reads/historical.h"
 
 #define FRAGMENT_BYTES_USUAL 512
 #define LARGE_PAGE_VALUES 49152 /* after the first, or where the request itself is large */

@@ -38,7 +38,7 @@
 #include "base/turn.h"
 #include "cache_use.h"
 #include "early_read.h"
-#include "historical.h"
+#include "reads/historical.h"
 #include "leased.h"
 #include "metadata/catalog.h"
 #include "old_keys.h"

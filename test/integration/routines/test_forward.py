@@ -205,11 +205,13 @@ def single_reads(cluster, far):
         talks = [(talk, talk()) for talk in (lambda: wire.query(sql.format(1)), lambda: wire.extended((sql.format("$1"), 1)))]
         await_that(lambda: all([is_forwarded(*pair) for pair in talks]), "the routes are learned", 60)
         wire.rows("SELECT pg_stat_statements_reset(); SET log_min_duration_statement = 0")
-        for pair in talks:
-            is_forwarded(*pair)
+        count = sum(is_forwarded(*pair) for pair in talks)
         wire.rows("RESET log_min_duration_statement; SET sherd.disable = forward_reads")
         counted = wire.rows("SELECT sum(calls), sum(rows) FROM pg_stat_statements WHERE query LIKE '%AS chain FROM t%'")
         expect(counted == [("2", "2")], counted)
+        counted = wire.rows("SELECT coalesce(sum((remote_reads ->> 'forwarded')::int), 0) FROM sherd_statement_times "
+                            "WHERE query ~ 'AS chain'")
+        expect(counted == [(str(count),)], counted)
         await_that(lambda: slow_lines(far) == 2, "the slow log has both")
         expect(sum(map(slow_lines, log_folders)) == 2, "another node has logged them too")
         expect(not any(is_forwarded(*pair) for pair in talks), "the switch has no effect")

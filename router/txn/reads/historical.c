@@ -3,8 +3,8 @@
 
 #include "base/order.h"
 #include "base/scoped.h"
-#include "leased.h"
-#include "stats/read_places.h"
+#include "read_places.h"
+#include "txn/leased.h"
 
 bool historical_is_unchecked(const struct txn *t)
 {

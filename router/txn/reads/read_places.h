@@ -1,6 +1,6 @@
 /* Where reads were served: on this node, or for some reason on another. A read is a request for one page of one shard. */
-#ifndef ROUTER_STATS_READ_PLACES_H
-#define ROUTER_STATS_READ_PLACES_H
+#ifndef ROUTER_TXN_READS_READ_PLACES_H
+#define ROUTER_TXN_READS_READ_PLACES_H
 
 #include "router/txn.h"
 

@@ -5,10 +5,10 @@
  * T4 requires that its timestamp is not in the future. The router asks the oracle about that only where a present read would ask
  * for its snapshot. Otherwise the request is *unchecked*, and the shard sees to T4 (T8).
  */
-#ifndef ROUTER_TXN_HISTORICAL_H
-#define ROUTER_TXN_HISTORICAL_H
+#ifndef ROUTER_TXN_READS_HISTORICAL_H
+#define ROUTER_TXN_READS_HISTORICAL_H
 
-#include "scan_impl.h"
+#include "txn/scan_impl.h"
 
 /* Whether the transaction reads in the past, at a timestamp of which this router does not know that T4 holds. */
 bool historical_is_unchecked(const struct txn *t);
