@@ -249,6 +249,21 @@ void replica_stop_serving(struct replica *r)
     replica_end_part(r);
 }
 
+static void fsm_role_changed(struct group_fsm *fsm, enum group_role role, uint64_t term);
+
+/* A hole may close by itself, and then nothing tells the replica. */
+static void resume_leading(struct fiber *f, struct shard_server *s, void *arg)
+{
+    (void)s;
+    enum { PAUSE_MS = 50 };
+    struct replica *r = arg;
+    if (!status_consume(fiber_sleep(f, ms_to_ns(PAUSE_MS))) && r->patching.is_leading_due &&
+        !r->is_closing && r->group != NULL) {
+        fsm_role_changed(&r->fsm, group_role(r->group), group_term(r->group));
+    }
+    replica_leave(r);
+}
+
 static void fsm_role_changed(struct group_fsm *fsm, enum group_role role, uint64_t term)
 {
     struct replica *r = replica_of(fsm);
@@ -269,6 +284,8 @@ static void fsm_role_changed(struct group_fsm *fsm, enum group_role role, uint64
     if (store_is_hole_error(st)) {
         status_free(st);
         r->patching.is_leading_due = true;
+        replica_enter(r);
+        server_spawn(r->server, resume_leading, r);
         return;
     }
     if (st != NULL) {
@@ -286,13 +303,6 @@ static void fsm_role_changed(struct group_fsm *fsm, enum group_role role, uint64
     t->part = part_ref(r->part);
     replica_enter(r);
     server_spawn(r->server, fetch_low, t);
-}
-
-void replica_resume_leading(struct replica *r)
-{
-    if (r->patching.is_leading_due) {
-        fsm_role_changed(&r->fsm, group_role(r->group), group_term(r->group));
-    }
 }
 
 static struct status *load_state(struct replica *r)

@@ -214,8 +214,6 @@ struct status *replica_open_all(struct fiber *f, struct shard_server *s, const u
 void replica_expect(struct replica *r, struct slice start, struct slice end);
 /* Waits for who is inside, closes the group. With destroy: removes log and state. */
 struct status *replica_close(struct fiber *f, struct replica *r, bool destroy) STATUS_MUST_CHECK;
-/* Begins to serve as the leader, if a hole has kept it from that. */
-void replica_resume_leading(struct replica *r);
 /* Its descriptor is in a hole, so it may have rows of any key. */
 static inline bool replica_lacks_range(const struct replica *r)
 {

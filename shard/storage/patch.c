@@ -328,7 +328,6 @@ static void run_pass(struct fiber *f, struct shard_server *s, void *arg)
         }
     }
     r->patching.is_running = false;
-    replica_resume_leading(r);
     replica_leave(r);
 }
 

@@ -72,6 +72,7 @@ sherd_add_test(sherd_sim_damage_before_a_merge COMMAND sherd_sim --seed 7403838 
 sherd_add_test(sherd_sim_rejoin_behind_a_split COMMAND sherd_sim --seed 7200528 NEEDS sherd_sim TIMEOUT 60 LABELS sim)
 sherd_add_test(sherd_sim_intact_replica_behind COMMAND sherd_sim --seed 7509388 NEEDS sherd_sim TIMEOUT 60 LABELS sim)
 sherd_add_test(sherd_sim_split_into_a_hole COMMAND sherd_sim --seed 7700085 NEEDS sherd_sim TIMEOUT 60 LABELS sim)
+sherd_add_test(sherd_sim_hole_at_an_election COMMAND sherd_sim --seed 93000450 NEEDS sherd_sim TIMEOUT 60 LABELS sim)
 sherd_add_test(sherd_sim_standby COMMAND sherd_sim --standby --seed 9 --seeds 2 NEEDS sherd_sim TIMEOUT 600 LABELS sim)
 
 # Three regions: the round trips that they cost, and placement rules under faults.
