@@ -230,7 +230,7 @@
     X(LEAD_NO_MARGIN, "leaders regather at the load at which they spill")                          \
     X(LEAD_DRAINS, "a node that is being drained stays the lead node")                             \
     X(LEAD_FORGOTTEN, "a new metadata leader ignores the stored lead nodes")                       \
-    X(LEAD_KEEPS_SPILL, "a spill that has lowered the rate is not undone")                         \
+    X(LEAD_KEEPS_SPILL, "a spill whose load does not divide is not undone")                        \
     X(LATE_AFTER_JOIN, "shards stay large after a node has joined")                                \
     X(LATE_MERGES, "merges go by the size limit of late splits")                                   \
     X(DEFERRED_NOT_REPORTED, "a deferred read is never reported to its shard")                     \
