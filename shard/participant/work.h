@@ -171,6 +171,7 @@ struct work {
     uint32_t *entered; /* guard.h: the tables in which it may have locks or reservations */
     size_t entered_count;
     struct work_announced announced;
+    bool may_write_any_table; /* `tables` does not name all that it has written to. */
 
     enum work_state state;
     uint32_t attempt; /* prepared: this attempt at this timestamp */

@@ -689,6 +689,28 @@ static struct work_table written_table(const Sherd__V1__WriteRequest *req, const
     return (struct work_table){writes ? state_writes_of(req->table_id) : 0, req->schema_version};
 }
 
+/* The key has the id at its head, or where that of a co-located table stands (sql/codec.h). */
+static bool names_table(struct slice key, uint32_t table_id)
+{
+    return (key.len >= KEY_IDS_BYTES && get_u32(key.data) == table_id) ||
+           (key.len >= KEY_COLOCATED_END && key.data[KEY_BUCKET_END] == KEY_COLOCATED &&
+            get_u32(key.data + KEY_COLOCATED_IDS_AT) == table_id);
+}
+
+/* E2: a job that moves or restores rows writes them under the id of its own fence. */
+static bool writes_other_tables(const Sherd__V1__WriteRequest *req, const struct decoded *d)
+{
+    bool does = false;
+    for (size_t i = 0; i < req->n_ops && !does; i++) {
+        does = req->ops[i]->kind <= SHERD__V1__OP_KIND__OP_DELETE &&
+               !names_table(pb_slice(req->ops[i]->key), req->table_id);
+    }
+    for (size_t i = 0; i < d->run_count && !does; i++) {
+        does = !names_table(d->run[i].key, req->table_id);
+    }
+    return does;
+}
+
 /* Whether it does no more than check foreign keys, which a guard does not hold up. */
 static bool only_checks(const Sherd__V1__WriteRequest *req)
 {
@@ -715,7 +737,9 @@ static struct status *write_in_order(struct fiber *f, struct part *p, struct wor
     }
     struct writing wr = {.f = f, .p = p, .w = w, .arena = a, .req = req, .fr = d->fr, .seq = seq};
     struct work_table written = written_table(req, d);
-    const struct part_holders *holders = written.table_id != 0 ? p->env->holders : NULL;
+    w->may_write_any_table |= writes_other_tables(req, d);
+    const struct part_holders *holders =
+        written.table_id != 0 || w->may_write_any_table ? p->env->holders : NULL;
     bool is_first = !work_uses_table(w, written.table_id);
     work_use_table(w, written.table_id, written.version);
     struct status *st = NULL;

@@ -166,28 +166,38 @@ static void name_keys(Sherd__V1__LeaseUpdate *u, struct arena *a, const struct w
 }
 
 /* E2. A holder whose revocation is on its way needs no invalidation, but the commit has to wait for it too. */
-static void after_write(void *ctx, struct work *w, uint32_t table_id, uint64_t seq)
+static void announce(struct replica *r, struct work *w, const struct watched_table *t, uint64_t seq)
 {
-    struct replica *r = ctx;
-    const struct watched_table *t = find_table(r, table_id);
     unsigned holders = t != NULL && !bug_on(BUG_LEASE_NOT_REVOKED) ? holders_of(r, t) : 0;
     if (holders == 0) {
         return;
     }
     size_t count = count_keys(w, seq);
     bool is_large = (w->pieces != NULL && !bug_on(BUG_LEASE_INTENTS_UNSEEN)) ||
-                    w->announced.bytes > KEY_BYTES_MAX;
+                    w->may_write_any_table || w->announced.bytes > KEY_BYTES_MAX;
     if (count == 0 && !is_large) {
         return;
     }
     for (unsigned i = 0; i < GROUP_REPLICAS_MAX; i++) {
         if (kind_of(&t->grants[i], feed_at(r, i)) != LEASE_NONE) {
-            Sherd__V1__LeaseUpdate *u = invalidate(r, i, w, table_id);
+            Sherd__V1__LeaseUpdate *u = invalidate(r, i, w, t->table_id);
             name_keys(u, feed_at(r, i)->arena, w, is_large ? 0 : count);
         }
     }
     w->announced.holders |= holders;
     w->announced.awaited = r->grants.feeds->told;
+}
+
+static void after_write(void *ctx, struct work *w, uint32_t table_id, uint64_t seq)
+{
+    struct replica *r = ctx;
+    if (!w->may_write_any_table) {
+        announce(r, w, find_table(r, table_id), seq);
+        return;
+    }
+    for (const struct watched_table *t = r->grants.tables; t != NULL; t = t->hh.next) {
+        announce(r, w, t, seq);
+    }
 }
 
 static struct status *await_holders(struct fiber *f, void *ctx, struct work *w)
@@ -239,7 +249,8 @@ static struct watched_table *watch_table(struct replica *r, uint32_t table_id)
 static bool may_have_written(const struct work *w, uint32_t table_id)
 {
     /* The tables of an earlier term are unknown. */
-    return (w->is_handle_dead || work_uses_table(w, state_writes_of(table_id))) &&
+    return (w->is_handle_dead || w->may_write_any_table ||
+            work_uses_table(w, state_writes_of(table_id))) &&
            !bug_on(BUG_LEASE_BESIDE_WRITER);
 }
 

@@ -8,6 +8,7 @@
 #include "base/scoped.h"
 #include "read/lease_asks.h"
 #include "read/lease_feeds.h"
+#include "router/txn.h"
 #include "sql/codec.h"
 
 #include <stdlib.h>
@@ -195,6 +196,38 @@ static void lease_and_many_keys(void)
     expect(&trial.one, "SELECT v FROM b WHERE id = 1000", "1");
 }
 
+static void put_key_of_row(struct buf *key, int64_t id)
+{
+    struct datum value = datum_int(id);
+    key_prefix(key, (uint32_t)strtoul(ask(&trial.two, "SELECT 'b'::regclass::oid"), NULL, 10), 1);
+    key_put_datum(key, &(struct key_column){.type = TYPE_INT4}, &value);
+}
+
+static void delete_under_other_id(struct fiber *f, struct cluster_node *n, void *key)
+{
+    enum { FENCE_ID = 900000 };
+    SCOPED_ARENA(a);
+    struct txn *t = txn_begin(n->router, &(struct txn_options){.isolation = TXN_READ_COMMITTED});
+    struct txn_write op = {.kind = SHERD__V1__OP_KIND__OP_DELETE, .key = buf_slice(key)};
+    struct txn_write_result result;
+    check(!status_consume(txn_write(f, t, a, &op, 1, FENCE_ID, 1, false, &result)) &&
+              !status_consume(txn_commit(f, t)),
+          "the job commits");
+    trial.is_done = true;
+}
+
+/* A job that moves rows, as for a new primary key, names the id of its own fence in place of the table. */
+static void lease_and_job(void)
+{
+    SCOPED_BUF(key);
+    put_key_of_row(&key, 1);
+    get_lease();
+    await_renewal();
+    withhold_log();
+    run_on(&world.cluster.nodes[LEADER], delete_under_other_id, &key);
+    expect(&trial.one, READ_FIRST, "");
+}
+
 /* ---- commits wait for the holders (E2) ---- */
 
 static void slow_down_holder(void)
@@ -280,9 +313,7 @@ static void lease_and_aborted_prepare(void)
 static void split_before_other_row(void)
 {
     SCOPED_BUF(key);
-    struct datum id = datum_int(2);
-    key_prefix(&key, (uint32_t)strtoul(ask(&trial.two, "SELECT 'b'::regclass::oid"), NULL, 10), 1);
-    key_put_datum(&key, &(struct key_column){.type = TYPE_INT4}, &id);
+    put_key_of_row(&key, 2);
     (void)split_before(buf_slice(&key));
 }
 
@@ -444,6 +475,7 @@ const struct scenario read_lease_scenarios[] = {
     CASE(lease_and_lookup),
     {.name = "lease_and_intents", .run = lease_and_intents, .piece_bytes = 200},
     CASE(lease_and_many_keys),
+    CASE(lease_and_job),
     CASE(lease_of_a_slow_holder),
     CASE(lease_of_two_shards),
     CASE(lease_and_aborted_prepare),
