@@ -90,6 +90,7 @@ static int count_scans(const struct pnode *n, bool *repeated, bool *appends)
     *repeated |= n->kind == P_SCAN && (n->scan->joined != NULL || n->scan->nearest != NULL);
     *repeated |= n->kind == P_SCAN &&
                  (n->scan->nskipped > 0 || n->scan->ngrouped > 0 || n->scan->merged_by != 0);
+    *repeated |= n->kind == P_SYSTEM; /* It may read other tables, as sherd_changes() does. */
     *repeated |=
         n->kind == P_LOOKUP || n->kind == P_APPLY || n->kind == P_CTE || n->kind == P_RECURSE;
     return (n->kind == P_SCAN ? 1 : 0) + count_scans(n->left, repeated, appends) +

@@ -229,8 +229,10 @@ struct part *follower_shadow(struct replica *r)
 static struct status *read_shadow(struct fiber *f, struct replica *r, struct arena *a,
                                   const Sherd__V1__ReadRequest *req, Sherd__V1__ReadReply *reply)
 {
+    Sherd__V1__ReadRequest closed = *req;
+    closed.n_leased_tables = 0; /* It needs no lease, and no writer can affect it. */
     struct part *p = part_ref(follower_shadow(r));
-    struct status *st = part_read(f, p, a, req, reply);
+    struct status *st = part_read(f, p, a, &closed, reply);
     part_unref(p);
     return st;
 }

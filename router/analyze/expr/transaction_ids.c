@@ -8,9 +8,17 @@ static bool is_snapshot(type_oid type)
     return type == TYPE_PG_SNAPSHOT || type == TYPE_TXID_SNAPSHOT;
 }
 
+/* The timestamp of a LATEST read is of the present only for the keys that it reads (R2). */
+static bool gives_timestamp(const struct func_def *f)
+{
+    return f->needs_session &&
+           (strcmp(f->name, "sherd_snapshot") == 0 || strcmp(f->name, "pg_export_snapshot") == 0);
+}
+
 struct status *xid_check_call(const struct analyzer *z, const struct func_def *f,
                               struct expr *const *args)
 {
+    z->q->names_snapshot |= gives_timestamp(f);
     if (is_snapshot(f->result) || (f->nargs > 0 && is_snapshot(f->args[f->nargs - 1]))) {
         z->q->names_snapshot |= f->needs_session;
         return NULL;

@@ -173,9 +173,16 @@ def no_waits(c):
         (trips, local), = query(writer, "SELECT round_trips, local_reads FROM sherd_statement_times WHERE query ~ 'v AS stale'")
         return sum(to["count"] for to in trips.values()), local
 
+    def plan_at(staleness):
+        query(reader, f"SET sherd.read_staleness = '{staleness}'")
+        return str(query(reader, "EXPLAIN ANALYZE SELECT v FROM pair WHERE id = 1"))
+
     closes, began = metric(c, "sherd_shard_closes_total", leader), time.monotonic()
     for staleness in "0", "1ms", "10ms", "1s":
         await_that(lambda s=staleness: cost(s) == (0, 100), f"under a lease, reads {staleness} behind make no call")
+    query(writer, "BEGIN; UPDATE pair SET v = v WHERE id = 1")
+    await_that(lambda: "being_written" in plan_at(0) and "1 of 1" in plan_at("1s"), "a closed timestamp is served beside a writer")
+    query(writer, "ROLLBACK")
     query(reader, "SET sherd.read_leases = off")
     for staleness in "1ms", "10ms", "1s":
         trips, local = cost(staleness)
@@ -201,6 +208,14 @@ def unchecked(c):
         query(reader, "RESET sherd.as_of")
     query(reader, "SET sherd.as_of = %s", query(writer, "SELECT (now() + '1 min')::text")[0])
     expect("22023", lambda: query(reader, "SELECT v FROM pair WHERE id = 1"))
+
+
+def named_beside_a_scan(c):
+    """The newest timestamp that one shard knows would do for the rows of the scan, but not for other tables."""
+    conn = c.connect(c.shard_leader())
+    for call in "sherd_snapshot()", "('x' || right(pg_export_snapshot(), 16))::bit(64)::bigint":
+        before = snapshot(conn)
+        check(query(conn, f"SELECT {call} > {before} FROM pair WHERE id = 1"), [(True,)], call)
 
 
 def idle(c):
@@ -319,7 +334,7 @@ def main():
     too_old(None)
     print("too_old: ok", flush=True)
     with Cluster(3) as c:
-        for test in (forms, staleness, no_waits, unchecked, idle, exported, leader_gone):
+        for test in (forms, staleness, no_waits, unchecked, named_beside_a_scan, idle, exported, leader_gone):
             test(c)
             print(f"{test.__name__}: ok", flush=True)
 
