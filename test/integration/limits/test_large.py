@@ -98,7 +98,9 @@ def pages_in_advance(c):
     def connect_elsewhere():
         leader = c.shard_leader()
         node = leader % 3 + 1
-        return leader, node, c.connect(node), c.connect(node)
+        conn = c.connect(node)
+        query(conn, "SET sherd.read_leases = off")  # Only the pages of another node are asked for in advance.
+        return leader, node, conn, c.connect(node)
 
     count = 120000
     query(c.connect(), f"CREATE TABLE paged (id int PRIMARY KEY, n int); INSERT INTO paged SELECT generate_series(1, {count}), 0")

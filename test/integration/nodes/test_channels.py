@@ -25,10 +25,10 @@ def led_by(c, node_id):
 
 
 def read_everywhere(c):
-    """Returns how many calls took a further channel."""
+    """Returns how many calls took a further channel. The lock takes the read to the leader even under a read lease."""
     before = c[1].metric("sherd_rpc_channel_calls_total")
     for conn in c.sessions:
-        expect(query(conn, "SELECT sum(v) FROM t") == [(c.added,)], "a wrong sum")
+        expect(query(conn, "SELECT sum(v) FROM (SELECT v FROM t FOR KEY SHARE) s") == [(c.added,)], "a wrong sum")
     return c[1].metric("sherd_rpc_channel_calls_total") - before
 
 
