@@ -18,7 +18,7 @@ static void put_network(struct row_maker *m, const struct config_rule *rule)
     }
     uint8_t mask[16] = {};
     for (unsigned i = 0; i < rule->bits; i++) {
-        mask[i / 8] |= 0x80U >> i % 8;
+        mask[i / 8] |= (uint8_t)(0x80U >> i % 8);
     }
     bool is_v4 = rule->bits >= 96 && memcmp(rule->network, v4_prefix, sizeof(v4_prefix)) == 0;
     int family = is_v4 ? AF_INET : AF_INET6;
