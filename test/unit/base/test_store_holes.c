@@ -469,7 +469,13 @@ static void expect_healthy(void)
     scrub(SIZE_MAX);
     assert_int_equal(count_holes(), 0);
     assert_false(store_has_unsynced_patches(w.store));
-    assert_int_equal(count_unrepaired(), 0);
+    struct damage *all = NULL;
+    for (size_t i = damage_list(w.arena, &all); i-- > 0;) {
+        if (all[i].repaired_ms == 0) {
+            fail_msg("%s of %ld bytes is still listed: %s", all[i].path, (long)size_of(all[i].path),
+                     all[i].what);
+        }
+    }
     assert_int_equal(count_files("/damaged/*"), 0);
     assert_true(scan(&w.now, 0, KEYS, true) && scan(&w.now, 0, KEYS, false));
     assert_true(walk(0, KEYS) && get_many(0, KEYS));
