@@ -67,11 +67,7 @@ static struct lease_slot *slot_of(struct router *r, uint64_t shard_id, const str
 
 static bool is_followed_here(const struct router *r, const struct shard_info *s)
 {
-    bool is_here = false;
-    for (size_t i = 0; s != NULL && i < s->replica_count; i++) {
-        is_here |= s->replicas[i].node_id == r->node_id;
-    }
-    return is_here && s->leader_hint != r->node_id && s->leader_hint != 0;
+    return scan_has_replica_here(r, s) && s->leader_hint != r->node_id && s->leader_hint != 0;
 }
 
 /* Returns 0 if there are too many. */
